@@ -85,7 +85,7 @@
     <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <checkstyle.version>12.3.1</checkstyle.version>
-    <google-java-format.version>1.35.0</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <!-- The toolchain's Java; see also the profile `own-jdk`. -->
     <java.command>java</java.command>
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->

@@ -90,10 +90,8 @@ class IncidentsIT {
 
       assertThat(Incidents.work(api, "shipping", Incidents.RETRIES)).doesNotHaveDuplicates();
       await()
-          .until(
-              () ->
-                  api.get("/webhook/partner").expect(200).get("accepted").asInt()
-                      == Incidents.RETRIES);
+          .until(() ->
+              api.get("/webhook/partner").expect(200).get("accepted").asInt() == Incidents.RETRIES);
       awaitNoProblems();
     }
   }
@@ -171,14 +169,13 @@ class IncidentsIT {
     var config = ConsumerConfig.builder(url.toString()).group("payments").build();
     try (var consumer = new OttlaConsumer(config)) {
       consumer.subscribe(Incidents.ORDERS_TOPIC);
-      consumer.run(
-          record -> {
-            Incidents.processOrder(record.valueText());
-            remaining.remove(record.valueText());
-            if (remaining.isEmpty()) {
-              consumer.wakeup();
-            }
-          });
+      consumer.run(record -> {
+        Incidents.processOrder(record.valueText());
+        remaining.remove(record.valueText());
+        if (remaining.isEmpty()) {
+          consumer.wakeup();
+        }
+      });
     }
   }
 }

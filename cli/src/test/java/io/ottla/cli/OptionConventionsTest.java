@@ -44,11 +44,8 @@ class OptionConventionsTest {
     assertThat(options)
         .filteredOn(option -> option.paramLabel().matches("DURATION|SIZE"))
         .isNotEmpty()
-        .allSatisfy(
-            option ->
-                assertThat(option.converters())
-                    .singleElement()
-                    .isInstanceOf(QuantityConverter.class));
+        .allSatisfy(option ->
+            assertThat(option.converters()).singleElement().isInstanceOf(QuantityConverter.class));
   }
 
   private static Stream<OptionSpec> options(CommandLine command) {

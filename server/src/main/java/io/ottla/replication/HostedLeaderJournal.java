@@ -120,10 +120,9 @@ record HostedLeaderJournal(
       throws IOException {
     Path directory = broker.files(hosted.replica().spec()).journal();
     OptionalLong missing =
-        withJournal(
-            journal ->
-                new JournalReader(config.disk(), directory, journal)
-                    .read(firstIndex, lastIndex, consumer));
+        withJournal(journal ->
+            new JournalReader(config.disk(), directory, journal)
+                .read(firstIndex, lastIndex, consumer));
     if (missing.isPresent()) {
       throw new MissingEntryException(missing.getAsLong());
     }
@@ -132,13 +131,12 @@ record HostedLeaderJournal(
   @Override
   public PinnedCheckpoint pinCheckpoint() throws IOException {
     Checkpoint checkpoint =
-        broker.callCheckpointTask(
-            () -> {
-              if (!hosted.replica().status().running()) {
-                throw new ReplicatedState.LostReplicaException("the replica has stopped");
-              }
-              return hosted.checkpoints().pinFiles();
-            });
+        broker.callCheckpointTask(() -> {
+          if (!hosted.replica().status().running()) {
+            throw new ReplicatedState.LostReplicaException("the replica has stopped");
+          }
+          return hosted.checkpoints().pinFiles();
+        });
     return new PinnedCheckpoint(
         checkpoint,
         config.disk(),

@@ -84,9 +84,8 @@ final class JournalAge {
         LogEntryProto entry = journal.get(oldestIndex);
         Optional<Envelope> content =
             Envelope.parse(entry.getStateMachineLogEntry().getLogData())
-                .filter(
-                    envelope ->
-                        !replica.state().isPadding(envelope.payload().asReadOnlyByteBuffer()));
+                .filter(envelope ->
+                    !replica.state().isPadding(envelope.payload().asReadOnlyByteBuffer()));
         if (content.isPresent()) {
           // A leader whose clock is ahead must not extend the deadline.
           return OptionalLong.of(Math.min(content.get().appendTimeMs(), clock.millis()));

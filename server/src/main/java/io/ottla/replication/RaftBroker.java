@@ -353,11 +353,10 @@ public final class RaftBroker implements AutoCloseable {
   }
 
   void runCheckpointTask(IoScheduler.IoTask task) throws IOException {
-    callCheckpointTask(
-        () -> {
-          task.run();
-          return null;
-        });
+    callCheckpointTask(() -> {
+      task.run();
+      return null;
+    });
   }
 
   /**
@@ -427,10 +426,8 @@ public final class RaftBroker implements AutoCloseable {
       try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
         replicas
             .values()
-            .forEach(
-                hosted ->
-                    executor.execute(
-                        () -> requireServer().transfer().transferToAny(hosted.replica())));
+            .forEach(hosted ->
+                executor.execute(() -> requireServer().transfer().transferToAny(hosted.replica())));
       }
     }
   }

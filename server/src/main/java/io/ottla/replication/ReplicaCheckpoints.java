@@ -344,11 +344,10 @@ final class ReplicaCheckpoints {
     }
     pinnedIndexes.add(
         checkpoint
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "no checkpoint to pin: no entry has been applied, or the checkpoint is"
-                            + " corrupt"))
+            .orElseThrow(() ->
+                new IOException(
+                    "no checkpoint to pin: no entry has been applied, or the checkpoint is"
+                        + " corrupt"))
             .index());
     return checkpoint.get();
   }

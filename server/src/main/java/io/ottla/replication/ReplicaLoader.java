@@ -89,16 +89,15 @@ final class ReplicaLoader implements ReplicaRebuilds.ReplicaHost {
           config.brokerId(), spec.number(), validation.lastEntry(), validation.unverified());
       dataLoss = startReplica(spec, validation.latestCheckpoint());
     }
-    dataLoss.ifPresent(
-        reason -> {
-          LOG.warn(
-              "replica has lost data: {} group={} reason={}",
-              config.logField(),
-              spec.logName(),
-              reason);
-          voteGuard.onReplicaLost(config.brokerId(), spec.number());
-          broker.rebuild(spec.number());
-        });
+    dataLoss.ifPresent(reason -> {
+      LOG.warn(
+          "replica has lost data: {} group={} reason={}",
+          config.logField(),
+          spec.logName(),
+          reason);
+      voteGuard.onReplicaLost(config.brokerId(), spec.number());
+      broker.rebuild(spec.number());
+    });
   }
 
   /**

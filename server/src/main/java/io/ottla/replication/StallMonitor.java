@@ -122,12 +122,11 @@ public final class StallMonitor implements AutoCloseable {
             maintenanceScheduler::runningTaskNumber,
             Watchdog.CHECKS_PER_TIMEOUT,
             timeoutCount ->
-                replicas.forEach(
-                    hosted ->
-                        hosted
-                            .replica()
-                            .progress()
-                            .setStalled("checkpoint or maintenance task", timeoutCount > 0))));
+                replicas.forEach(hosted ->
+                    hosted
+                        .replica()
+                        .progress()
+                        .setStalled("checkpoint or maintenance task", timeoutCount > 0))));
     return tasks;
   }
 

@@ -93,11 +93,9 @@ final class Logging {
         .setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
     configuration
         .find(Settings.LOG_LEVELS)
-        .ifPresent(
-            levels ->
-                levels.forEach(
-                    (name, loggerLevel) ->
-                        context.getLogger(name).setLevel(toLogbackLevel(loggerLevel))));
+        .ifPresent(levels ->
+            levels.forEach((name, loggerLevel) ->
+                context.getLogger(name).setLevel(toLogbackLevel(loggerLevel))));
   }
 
   private static Level toLogbackLevel(LogLevel level) {

@@ -102,13 +102,12 @@ final class SecuritySetup implements AutoCloseable {
         configuration
             .find(Settings.TLS_CLIENT_CA)
             .flatMap(_ -> tls)
-            .map(
-                identity ->
-                    new ClientCertificates(
-                        identity.clientAuthorities(),
-                        configuration.find(Settings.TLS_CLIENT_PERMISSIONS).orElse(Map.of()),
-                        configuration.find(Settings.TLS_CLIENT_RATE_LIMITS).orElse(RateLimits.NONE),
-                        clock));
+            .map(identity ->
+                new ClientCertificates(
+                    identity.clientAuthorities(),
+                    configuration.find(Settings.TLS_CLIENT_PERMISSIONS).orElse(Map.of()),
+                    configuration.find(Settings.TLS_CLIENT_RATE_LIMITS).orElse(RateLimits.NONE),
+                    clock));
     security =
         new HttpServer.Security(
             configuration.hasAuthentication()
@@ -180,13 +179,12 @@ final class SecuritySetup implements AutoCloseable {
   private static Optional<PeerFiles> peerFiles(Configuration configuration) {
     return configuration
         .find(Settings.PEER_TLS)
-        .map(
-            directory ->
-                new PeerFiles(
-                    directory.resolve("node.pem"),
-                    directory.resolve("node-key.pem"),
-                    directory.resolve("ca.pem"),
-                    configuration.find(Settings.TLS_CLIENT_CA)));
+        .map(directory ->
+            new PeerFiles(
+                directory.resolve("node.pem"),
+                directory.resolve("node-key.pem"),
+                directory.resolve("ca.pem"),
+                configuration.find(Settings.TLS_CLIENT_CA)));
   }
 
   /**

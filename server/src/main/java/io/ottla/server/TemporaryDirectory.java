@@ -60,13 +60,12 @@ final class TemporaryDirectory {
    */
   static TemporaryDirectory choose(List<Path> dataDirectories) {
     TemporaryDirectory chosen = find(Path.of(System.getProperty(TMPDIR_PROPERTY)), dataDirectories);
-    chosen.fallback.ifPresent(
-        fallback -> {
-          System.setProperty(TMPDIR_PROPERTY, fallback.toString());
-          for (String property : LIBRARY_PROPERTIES) {
-            System.setProperty(property, System.getProperty(property, fallback.toString()));
-          }
-        });
+    chosen.fallback.ifPresent(fallback -> {
+      System.setProperty(TMPDIR_PROPERTY, fallback.toString());
+      for (String property : LIBRARY_PROPERTIES) {
+        System.setProperty(property, System.getProperty(property, fallback.toString()));
+      }
+    });
     return chosen;
   }
 

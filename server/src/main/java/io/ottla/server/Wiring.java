@@ -153,15 +153,14 @@ final class Wiring {
             .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
     return configuration
         .bucket()
-        .map(
-            url ->
-                new BucketSettings(
-                    Bucket.openConfigured(url),
-                    configuration.get(Settings.BACKUP_INTERVAL),
-                    configuration.get(Settings.BACKUP_RETENTION),
-                    configuration.get(Settings.TIERING_LOCAL_RETENTION),
-                    configuration.get(Settings.TIERING_CACHE),
-                    configuration.get(Settings.BACKUP_SCRUB_INTERVAL)))
+        .map(url ->
+            new BucketSettings(
+                Bucket.openConfigured(url),
+                configuration.get(Settings.BACKUP_INTERVAL),
+                configuration.get(Settings.BACKUP_RETENTION),
+                configuration.get(Settings.TIERING_LOCAL_RETENTION),
+                configuration.get(Settings.TIERING_CACHE),
+                configuration.get(Settings.BACKUP_SCRUB_INTERVAL)))
         .map(settings::withBucket)
         .orElse(settings);
   }
@@ -275,9 +274,8 @@ final class Wiring {
             SecuritySetup.namedFilters(configuration));
     services
         .nodes()
-        .ifPresent(
-            nodes ->
-                securitySetup.replicateTokens(nodes, configuration.get(Settings.MAX_VIEW_AGE)));
+        .ifPresent(nodes ->
+            securitySetup.replicateTokens(nodes, configuration.get(Settings.MAX_VIEW_AGE)));
 
     preloadCodecs();
     if (configuration.get(Settings.CREATE_CLUSTER)) {

@@ -46,10 +46,9 @@ class FuzzerTest {
           .allMatch(seed -> target.check(seed.getBytes(ISO_8859_1)), "is accepted");
     }
     assertThat(fuzzer.keptInputs())
-        .allSatisfy(
-            file ->
-                Objects.requireNonNull(targets.get(Fuzzer.targetOf(file)))
-                    .check(Files.readAllBytes(file)));
+        .allSatisfy(file ->
+            Objects.requireNonNull(targets.get(Fuzzer.targetOf(file)))
+                .check(Files.readAllBytes(file)));
   }
 
   @ParameterizedTest

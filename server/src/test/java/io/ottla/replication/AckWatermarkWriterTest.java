@@ -54,12 +54,11 @@ class AckWatermarkWriterTest {
     voteFile = Files.createDirectories(journal).resolve(VoteFile.NAME);
     writeVote("");
     var disk =
-        HookedDisk.after(
-            (operation, path) -> {
-              if (operation.equals("readAll") && path.equals(voteFile)) {
-                afterRead.getAndSet(() -> {}).run();
-              }
-            });
+        HookedDisk.after((operation, path) -> {
+          if (operation.equals("readAll") && path.equals(voteFile)) {
+            afterRead.getAndSet(() -> {}).run();
+          }
+        });
     RaftBrokerConfig config =
         new RaftBrokerConfig(
             1,
@@ -92,11 +91,10 @@ class AckWatermarkWriterTest {
 
   @Test
   void voteCastDuringWriteIsRecordedByNextWrite() throws Exception {
-    afterRead.set(
-        () -> {
-          writeVote("two");
-          writer.onVote(spec);
-        });
+    afterRead.set(() -> {
+      writeVote("two");
+      writer.onVote(spec);
+    });
 
     writer.flush();
     writer.flush();

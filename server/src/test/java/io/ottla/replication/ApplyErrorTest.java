@@ -154,11 +154,10 @@ class ApplyErrorTest {
   private static boolean isCheckpointBlocked() {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(entry -> entry.getKey().getName().equals("ottla-maintenance-1"))
-        .anyMatch(
-            entry ->
-                entry.getKey().getState() == Thread.State.WAITING
-                    && Arrays.stream(entry.getValue())
-                        .anyMatch(frame -> frame.getMethodName().equals("capture")));
+        .anyMatch(entry ->
+            entry.getKey().getState() == Thread.State.WAITING
+                && Arrays.stream(entry.getValue())
+                    .anyMatch(frame -> frame.getMethodName().equals("capture")));
   }
 
   @Test
@@ -236,11 +235,10 @@ class ApplyErrorTest {
     stateMachine.failCapture = true;
 
     Awaitility.await()
-        .until(
-            () -> {
-              network.group(1).leadership().ifPresent(this::submitInTerm);
-              return failed.getCount() == 0;
-            });
+        .until(() -> {
+          network.group(1).leadership().ifPresent(this::submitInTerm);
+          return failed.getCount() == 0;
+        });
     broker.close();
   }
 

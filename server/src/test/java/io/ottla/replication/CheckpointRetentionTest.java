@@ -125,11 +125,10 @@ class CheckpointRetentionTest {
       write(cluster, "first", 100);
 
       Awaitility.await()
-          .untilAsserted(
-              () ->
-                  assertThat(checkpointFiles(cluster, 1))
-                      .extracting(path -> path.getFileName().toString().replaceFirst("^0+", ""))
-                      .containsExactly("100.checkpoint", "100.copy.checkpoint"));
+          .untilAsserted(() ->
+              assertThat(checkpointFiles(cluster, 1))
+                  .extracting(path -> path.getFileName().toString().replaceFirst("^0+", ""))
+                  .containsExactly("100.checkpoint", "100.copy.checkpoint"));
       cluster.crash(1);
       corruptNewestCheckpoint(cluster, 1);
       cluster.start(1, true);
@@ -154,10 +153,9 @@ class CheckpointRetentionTest {
       }
 
       Awaitility.await()
-          .until(
-              () ->
-                  1_020 - RebuildTest.journalStartIndex(cluster, 1)
-                      <= maxRetainedEntries + entriesPerSegment);
+          .until(() ->
+              1_020 - RebuildTest.journalStartIndex(cluster, 1)
+                  <= maxRetainedEntries + entriesPerSegment);
       cluster.start(3, true);
 
       write(cluster, "back", 5);

@@ -22,15 +22,14 @@ class CorruptRebuildCopyTest {
   void replicaStaysOfflineUntilCorruptRebuildCopyIsReplaced() throws Exception {
     TestCluster cluster = new TestCluster(directory, 3, 1, TestReplicationSettings.create());
     cluster.disk =
-        HookedDisk.after(
-            (operation, path) -> {
-              if (operation.equals("writeDurably") && path.endsWith("ready")) {
-                runningWhenCopyCompleted.add(cluster.brokers.get(2).status(1).running());
-                if (runningWhenCopyCompleted.size() == 1) {
-                  Files.write(path.resolveSibling("checkpoint"), new byte[0]);
-                }
-              }
-            });
+        HookedDisk.after((operation, path) -> {
+          if (operation.equals("writeDurably") && path.endsWith("ready")) {
+            runningWhenCopyCompleted.add(cluster.brokers.get(2).status(1).running());
+            if (runningWhenCopyCompleted.size() == 1) {
+              Files.write(path.resolveSibling("checkpoint"), new byte[0]);
+            }
+          }
+        });
     try (cluster) {
       cluster.startAll();
       cluster.submitUntilApplied(1, "first");

@@ -48,18 +48,17 @@ class DamagedAndLaggingTest {
     long appliedIndex = cluster.brokers.get(id).status(1).appliedIndex();
     Awaitility.await()
         .pollInterval(Duration.ofMillis(20))
-        .until(
-            () -> {
-              try (AckWatermarks watermarks =
-                  AckWatermarks.open(cluster.disk, cluster.brokerDirectory(id), 100 + id)) {
-                return watermarks
-                        .forGroup(cluster.network.spec(1).id())
-                        .orElseThrow()
-                        .lastDurable()
-                        .getIndex()
-                    >= appliedIndex;
-              }
-            });
+        .until(() -> {
+          try (AckWatermarks watermarks =
+              AckWatermarks.open(cluster.disk, cluster.brokerDirectory(id), 100 + id)) {
+            return watermarks
+                    .forGroup(cluster.network.spec(1).id())
+                    .orElseThrow()
+                    .lastDurable()
+                    .getIndex()
+                >= appliedIndex;
+          }
+        });
   }
 
   /**
@@ -194,11 +193,10 @@ class DamagedAndLaggingTest {
 
   @Test
   void replicaWithoutAckWatermarkVotesOnlyWhenAllMembersAreUp() throws Exception {
-    assertElectionWaitsForIntactReplica(
-        damage -> {
-          damage.zeroTail(3_000);
-          Files.delete(damage.ackWatermarkFile());
-        });
+    assertElectionWaitsForIntactReplica(damage -> {
+      damage.zeroTail(3_000);
+      Files.delete(damage.ackWatermarkFile());
+    });
   }
 
   @Test

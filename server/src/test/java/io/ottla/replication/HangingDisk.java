@@ -15,13 +15,12 @@ public final class HangingDisk implements AutoCloseable {
   private volatile List<Path> hangingDirectories = List.of();
 
   public Disk disk() {
-    return HookedDisk.before(
-        (_, path) -> {
-          CountDownLatch latch = resumeLatch;
-          if (hangingDirectories.stream().anyMatch(path::startsWith)) {
-            Uninterruptibles.await(latch::await);
-          }
-        });
+    return HookedDisk.before((_, path) -> {
+      CountDownLatch latch = resumeLatch;
+      if (hangingDirectories.stream().anyMatch(path::startsWith)) {
+        Uninterruptibles.await(latch::await);
+      }
+    });
   }
 
   /** Blocks subsequent operations under the given directories, replacing any earlier selection. */

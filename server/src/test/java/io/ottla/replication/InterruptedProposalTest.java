@@ -113,11 +113,9 @@ class InterruptedProposalTest {
       RegisterState oldState = cluster.state(rebuiltBroker, 1);
       Awaitility.await()
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () ->
-                  pollRebuild(
-                      cluster.brokers.get(rebuiltBroker),
-                      cluster.state(rebuiltBroker, 1) != oldState));
+          .until(() ->
+              pollRebuild(
+                  cluster.brokers.get(rebuiltBroker), cluster.state(rebuiltBroker, 1) != oldState));
       int nextLeader = cluster.awaitLeader(1).brokerId();
       cluster.crash(nextLeader);
       awaitMoreProposals();
@@ -170,13 +168,12 @@ class InterruptedProposalTest {
   private void verifyOutcomes(List<String> appliedPayloads) {
     Set<String> distinctPayloads = new HashSet<>(appliedPayloads);
     assertThat(appliedPayloads).hasSize(distinctPayloads.size());
-    outcomes.forEach(
-        (payload, outcome) -> {
-          if (!(outcome instanceof ProposalOutcome.Unknown)) {
-            assertThat(distinctPayloads.contains(payload))
-                .as("%s: %s", payload, outcome)
-                .isEqualTo(outcome instanceof ProposalOutcome.Applied);
-          }
-        });
+    outcomes.forEach((payload, outcome) -> {
+      if (!(outcome instanceof ProposalOutcome.Unknown)) {
+        assertThat(distinctPayloads.contains(payload))
+            .as("%s: %s", payload, outcome)
+            .isEqualTo(outcome instanceof ProposalOutcome.Applied);
+      }
+    });
   }
 }

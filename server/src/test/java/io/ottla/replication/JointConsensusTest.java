@@ -110,11 +110,10 @@ class JointConsensusTest {
       eventually(() -> !division(name).getRaftConf().getPreviousPeers().isEmpty());
     }
     isLeaderLost = true;
-    eventually(
-        () -> {
-          restartClosedSurvivors();
-          return hasNewLeader() || voteRequests.get() >= MAX_VOTE_REQUESTS;
-        });
+    eventually(() -> {
+      restartClosedSurvivors();
+      return hasNewLeader() || voteRequests.get() >= MAX_VOTE_REQUESTS;
+    });
 
     assertThat(hasNewLeader()).isEqualTo(electsLeader);
   }
@@ -140,13 +139,12 @@ class JointConsensusTest {
 
   private List<RaftPeer> peers(String members, String listeners) {
     return names(members).stream()
-        .map(
-            name ->
-                RaftPeer.newBuilder()
-                    .setId(id(name))
-                    .setStartupRole(
-                        listeners.contains(name) ? RaftPeerRole.LISTENER : RaftPeerRole.FOLLOWER)
-                    .build())
+        .map(name ->
+            RaftPeer.newBuilder()
+                .setId(id(name))
+                .setStartupRole(
+                    listeners.contains(name) ? RaftPeerRole.LISTENER : RaftPeerRole.FOLLOWER)
+                .build())
         .toList();
   }
 

@@ -17,16 +17,15 @@ class JournalErrorTest {
     AtomicBoolean armed = new AtomicBoolean();
     TestCluster cluster = new TestCluster(directory, 3, 1, TestReplicationSettings.create());
     cluster.disk =
-        HookedDisk.before(
-            (_, path) -> {
-              boolean onJournalThread =
-                  Thread.currentThread().getName().contains("SegmentedRaftLogWorker");
-              if (onJournalThread
-                  && path.startsWith(cluster.brokerDirectory(1))
-                  && armed.getAndSet(false)) {
-                throw new OutOfMemoryError("injected error on the journal thread");
-              }
-            });
+        HookedDisk.before((_, path) -> {
+          boolean onJournalThread =
+              Thread.currentThread().getName().contains("SegmentedRaftLogWorker");
+          if (onJournalThread
+              && path.startsWith(cluster.brokerDirectory(1))
+              && armed.getAndSet(false)) {
+            throw new OutOfMemoryError("injected error on the journal thread");
+          }
+        });
     try (cluster) {
       cluster.startAll();
       cluster.submitUntilApplied(1, "first");

@@ -126,13 +126,12 @@ public final class JournalMirror {
         .with(AgentBuilder.RedefinitionStrategy.RETRANSFORMATION)
         .with(AgentBuilder.Listener.StreamWriting.toSystemOut().withErrorsOnly())
         .type(named(className))
-        .transform(
-            (builder, type, loader, module, domain) -> {
-              for (var advice : advices.entrySet()) {
-                builder = builder.visit(Advice.to(advice.getKey(), locator).on(advice.getValue()));
-              }
-              return builder;
-            })
+        .transform((builder, type, loader, module, domain) -> {
+          for (var advice : advices.entrySet()) {
+            builder = builder.visit(Advice.to(advice.getKey(), locator).on(advice.getValue()));
+          }
+          return builder;
+        })
         .installOn(instrumentation);
   }
 

@@ -113,9 +113,8 @@ class JournalPowerFailureTest {
         SimulatedDisk disk = snapshot.disk();
         disk.powerCycle(new Random(snapshot.index()));
         assertThat(restart(cluster, root, disk))
-            .filteredOn(
-                replica ->
-                    snapshot.journal().startsWith(cluster.brokerDirectory(replica.brokerId())))
+            .filteredOn(replica ->
+                snapshot.journal().startsWith(cluster.brokerDirectory(replica.brokerId())))
             .singleElement()
             .satisfies(
                 replica -> assertThat(replica.endIndex()).isGreaterThanOrEqualTo(snapshot.index()));

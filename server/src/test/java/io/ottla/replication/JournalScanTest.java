@@ -207,12 +207,11 @@ class JournalScanTest {
     Path journal = writePartiallyTruncatedJournal(2);
     List<String> fsyncedFiles = new ArrayList<>();
     Disk disk =
-        HookedDisk.before(
-            (operation, path) -> {
-              if (operation.equals("open")) {
-                fsyncedFiles.add(path.getFileName().toString());
-              }
-            });
+        HookedDisk.before((operation, path) -> {
+          if (operation.equals("open")) {
+            fsyncedFiles.add(path.getFileName().toString());
+          }
+        });
 
     JournalScan.force(disk, journal);
 

@@ -32,12 +32,11 @@ class LaggingReplicaTest {
     cluster.crash(2);
     write(cluster, "away", 300);
     Awaitility.await()
-        .until(
-            () ->
-                Math.min(
-                        RebuildTest.journalStartIndex(cluster, 1),
-                        RebuildTest.journalStartIndex(cluster, 3))
-                    > 30);
+        .until(() ->
+            Math.min(
+                    RebuildTest.journalStartIndex(cluster, 1),
+                    RebuildTest.journalStartIndex(cluster, 3))
+                > 30);
   }
 
   @Test

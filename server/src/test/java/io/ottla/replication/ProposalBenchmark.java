@@ -311,19 +311,18 @@ public final class ProposalBenchmark {
     var _ =
         group
             .submit(term, ByteBuffer.wrap(payload))
-            .whenComplete(
-                (outcome, failure) -> {
-                  if (outcome instanceof ProposalOutcome.Applied) {
-                    countAndLatency[0].incrementAndGet();
-                    countAndLatency[1].addAndGet(System.nanoTime() - startNanos);
-                  } else {
-                    System.out.println(outcome);
-                    CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS)
-                        .execute(
-                            () -> submitNext(group, payload, deadlineNanos, done, countAndLatency));
-                    return;
-                  }
-                  submitNext(group, payload, deadlineNanos, done, countAndLatency);
-                });
+            .whenComplete((outcome, failure) -> {
+              if (outcome instanceof ProposalOutcome.Applied) {
+                countAndLatency[0].incrementAndGet();
+                countAndLatency[1].addAndGet(System.nanoTime() - startNanos);
+              } else {
+                System.out.println(outcome);
+                CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS)
+                    .execute(
+                        () -> submitNext(group, payload, deadlineNanos, done, countAndLatency));
+                return;
+              }
+              submitNext(group, payload, deadlineNanos, done, countAndLatency);
+            });
   }
 }

@@ -33,15 +33,14 @@ class RatisThreadsTest {
     AtomicInteger runCount = new AtomicInteger();
     try (TestCluster cluster = startCluster()) {
       Awaitility.await()
-          .until(
-              () -> {
-                runInRatisThreadGroup(
-                    cluster,
-                    () -> {
-                      throw new IllegalStateException("the journal is closed");
-                    });
-                return runCount.incrementAndGet() == 3;
-              });
+          .until(() -> {
+            runInRatisThreadGroup(
+                cluster,
+                () -> {
+                  throw new IllegalStateException("the journal is closed");
+                });
+            return runCount.incrementAndGet() == 3;
+          });
 
       cluster.submitUntilApplied(1, "goes on");
       assertThat(cluster.failures).isEmpty();

@@ -113,10 +113,9 @@ class RebuildTest {
         // Wait for a stable leader: a rebuilt replica may rejoin with a higher term, and a leader
         // rejects proposals during a leadership transfer.
         Awaitility.await()
-            .until(
-                () ->
-                    cluster.brokers.values().stream()
-                        .allMatch(broker -> broker.rebuildsInProgress() == 0));
+            .until(() ->
+                cluster.brokers.values().stream()
+                    .allMatch(broker -> broker.rebuildsInProgress() == 0));
         int leader = cluster.awaitPreferredLeader(1).brokerId();
         int follower = (leader + round % 2) % 3 + 1;
         RegisterState oldState = cluster.state(follower, 1);
@@ -201,13 +200,12 @@ class RebuildTest {
   private static void awaitRebuilt(TestCluster cluster, int id, RegisterState oldState) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(2))
-        .until(
-            () -> {
-              if (cluster.state(id, 1) == oldState) {
-                cluster.brokers.get(id).rebuild(1);
-              }
-              return cluster.state(id, 1) != oldState && cluster.state(id, 1).appliedCount() > 0;
-            });
+        .until(() -> {
+          if (cluster.state(id, 1) == oldState) {
+            cluster.brokers.get(id).rebuild(1);
+          }
+          return cluster.state(id, 1) != oldState && cluster.state(id, 1).appliedCount() > 0;
+        });
   }
 
   private static CompletableFuture<Void> submitConcurrently(

@@ -90,10 +90,9 @@ class RecoveryTest {
       try {
         cluster.startConcurrently(List.of(1, 2, 3));
         Awaitility.await()
-            .until(
-                () ->
-                    cluster.brokers.values().stream()
-                        .allMatch(broker -> broker.status(1).commitIndex() > appliedIndex));
+            .until(() ->
+                cluster.brokers.values().stream()
+                    .allMatch(broker -> broker.status(1).commitIndex() > appliedIndex));
         statusesDuringReplay =
             cluster.brokers.values().stream().map(broker -> broker.status(1)).toList();
       } finally {
@@ -104,10 +103,8 @@ class RecoveryTest {
           .filteredOn(ReplicaStatus::upToDate)
           .allMatch(status -> status.appliedIndex() >= appliedIndex);
       Awaitility.await()
-          .until(
-              () ->
-                  cluster.brokers.values().stream()
-                      .allMatch(broker -> broker.status(1).upToDate()));
+          .until(() ->
+              cluster.brokers.values().stream().allMatch(broker -> broker.status(1).upToDate()));
     }
   }
 }

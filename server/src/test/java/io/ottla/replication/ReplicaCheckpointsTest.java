@@ -388,12 +388,11 @@ class ReplicaCheckpointsTest {
     Path purgedSegment = journal.resolve("log_0-3");
     checkpoints =
         createCheckpoints(
-            HookedDisk.before(
-                (operation, path) -> {
-                  if (operation.equals("sizeBytes") && path.equals(purgedSegment)) {
-                    Files.delete(purgedSegment);
-                  }
-                }));
+            HookedDisk.before((operation, path) -> {
+              if (operation.equals("sizeBytes") && path.equals(purgedSegment)) {
+                Files.delete(purgedSegment);
+              }
+            }));
     Files.writeString(purgedSegment, "entries");
     apply(10);
 

@@ -110,15 +110,14 @@ final class ReplicaDamage {
   static void copyDirectory(Path from, Path to) throws IOException {
     new SystemDisk().deleteTree(to);
     try (var paths = Files.walk(from)) {
-      paths.forEach(
-          path -> {
-            try {
-              Path target = to.resolve(from.relativize(path).toString());
-              Files.copy(path, target, StandardCopyOption.COPY_ATTRIBUTES);
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          });
+      paths.forEach(path -> {
+        try {
+          Path target = to.resolve(from.relativize(path).toString());
+          Files.copy(path, target, StandardCopyOption.COPY_ATTRIBUTES);
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      });
     }
   }
 }

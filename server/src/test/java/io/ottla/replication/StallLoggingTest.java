@@ -74,11 +74,9 @@ class StallLoggingTest {
 
     assertThat(lines("catch", "voter=3 "))
         .isNotEmpty()
-        .allSatisfy(
-            line ->
-                assertThat(line)
-                    .contains(
-                        "voter=3 group=controller reason=it has no known leader; voters [1, 2]"));
+        .allSatisfy(line ->
+            assertThat(line)
+                .contains("voter=3 group=controller reason=it has no known leader; voters [1, 2]"));
   }
 
   @Test

@@ -243,10 +243,8 @@ public final class TestCluster implements AutoCloseable {
   public Leadership awaitPreferredLeader(int group) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(2))
-        .until(
-            () ->
-                brokers.values().stream()
-                    .allMatch(broker -> broker.status(group).commitIndex() >= 0));
+        .until(() ->
+            brokers.values().stream().allMatch(broker -> broker.status(group).commitIndex() >= 0));
     int preferred = network.spec(group).preferredBrokerId();
     return Awaitility.await()
         .pollInterval(Duration.ofMillis(2))
@@ -308,16 +306,15 @@ public final class TestCluster implements AutoCloseable {
   /** Waits until the replicas on all started brokers are running and have identical state. */
   public void awaitConvergence(int group) {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              List<Long> checksums = new ArrayList<>();
-              for (int id : brokers.keySet()) {
-                checksums.add(
-                    brokers.get(id).status(group).running() ? state(id, group).checksum() : -1);
-              }
-              assertThat(checksums).as("failures %s", failures).doesNotContain(-1L);
-              assertThat(Set.copyOf(checksums)).hasSize(1);
-            });
+        .untilAsserted(() -> {
+          List<Long> checksums = new ArrayList<>();
+          for (int id : brokers.keySet()) {
+            checksums.add(
+                brokers.get(id).status(group).running() ? state(id, group).checksum() : -1);
+          }
+          assertThat(checksums).as("failures %s", failures).doesNotContain(-1L);
+          assertThat(Set.copyOf(checksums)).hasSize(1);
+        });
   }
 
   @Override

@@ -93,14 +93,13 @@ class WatchdogTest {
           cluster.network.group(1).submit(cluster.awaitLeader(1).term(), ByteBuffer.allocate(4));
 
       Awaitility.await()
-          .until(
-              () ->
-                  cluster
-                      .network
-                      .group(1)
-                      .leadership()
-                      .filter(current -> current.brokerId() != leader)
-                      .isPresent());
+          .until(() ->
+              cluster
+                  .network
+                  .group(1)
+                  .leadership()
+                  .filter(current -> current.brokerId() != leader)
+                  .isPresent());
       cluster.submitUntilApplied(1, "others");
 
       assertThat(blockedProposal.get(HangTimeout.SECONDS, TimeUnit.SECONDS))
@@ -123,14 +122,13 @@ class WatchdogTest {
       cluster.submitUntilApplied(1, "then");
 
       Awaitility.await()
-          .until(
-              () ->
-                  cluster
-                      .brokers
-                      .get(follower)
-                      .status(1)
-                      .stalledOperations()
-                      .contains("checkpoint or maintenance task"));
+          .until(() ->
+              cluster
+                  .brokers
+                  .get(follower)
+                  .status(1)
+                  .stalledOperations()
+                  .contains("checkpoint or maintenance task"));
       cluster.submitUntilApplied(1, "meanwhile");
       resume.countDown();
 

@@ -136,15 +136,14 @@ class AdminToolRequestsTest {
     for (int broker = 1; broker <= 3; broker++) {
       var options = new DescribeProducersOptions().brokerId(broker);
 
-      eventually(
-          () ->
-              assertThat(
-                      admin
-                          .describeProducers(List.of(PARTITION), options)
-                          .partitionResult(PARTITION)
-                          .get()
-                          .activeProducers())
-                  .hasSize(1));
+      eventually(() ->
+          assertThat(
+                  admin
+                      .describeProducers(List.of(PARTITION), options)
+                      .partitionResult(PARTITION)
+                      .get()
+                      .activeProducers())
+              .hasSize(1));
     }
   }
 

@@ -49,12 +49,10 @@ class BucketMarkerTest {
     log.addAppender(appender);
     try (var _ = InProcessServer.start(directory.resolve("data"), "--bucket=" + bucket)) {
       await()
-          .until(
-              () ->
-                  lines.stream()
-                      .anyMatch(
-                          line ->
-                              line.contains("same device") && line.contains(bucket.toString())));
+          .until(() ->
+              lines.stream()
+                  .anyMatch(
+                      line -> line.contains("same device") && line.contains(bucket.toString())));
     } finally {
       log.detachAppender(appender);
       log.setLevel(null);

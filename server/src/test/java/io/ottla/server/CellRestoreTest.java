@@ -81,10 +81,9 @@ class CellRestoreTest {
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of("t"));
       await()
-          .until(
-              () ->
-                  consumer.poll(Duration.ofMillis(100)).isEmpty()
-                      && consumer.assignment().size() == BROKERS);
+          .until(() ->
+              consumer.poll(Duration.ofMillis(100)).isEmpty()
+                  && consumer.assignment().size() == BROKERS);
       await().until(() -> node.post("/cluster/main/backup", "{}").status() == 200);
 
       node.api().delete("/cluster/main").expect(204);
@@ -94,11 +93,10 @@ class CellRestoreTest {
 
       List<String> values = new ArrayList<>();
       await()
-          .untilAsserted(
-              () -> {
-                consumer.poll(Duration.ofMillis(100)).forEach(event -> values.add(event.value()));
-                assertThat(values).hasSizeGreaterThanOrEqualTo(BROKERS).containsOnly("\"new\"");
-              });
+          .untilAsserted(() -> {
+            consumer.poll(Duration.ofMillis(100)).forEach(event -> values.add(event.value()));
+            assertThat(values).hasSizeGreaterThanOrEqualTo(BROKERS).containsOnly("\"new\"");
+          });
       assertThat(node.api().get("/group/g").expect(200).findValuesAsString("committed"))
           .hasSize(BROKERS)
           .containsOnly("1");

@@ -67,14 +67,13 @@ class KafkaErasedJobsTest {
         new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of("t"));
       await()
-          .until(
-              () -> {
-                for (var each : consumer.poll(Duration.ofMillis(100))) {
-                  records.add(
-                      each.offset() + ":" + each.key() + "@" + each.deliveryCount().orElseThrow());
-                }
-                return records.size() >= 2;
-              });
+          .until(() -> {
+            for (var each : consumer.poll(Duration.ofMillis(100))) {
+              records.add(
+                  each.offset() + ":" + each.key() + "@" + each.deliveryCount().orElseThrow());
+            }
+            return records.size() >= 2;
+          });
     }
     return records;
   }

@@ -57,10 +57,9 @@ class KafkaKeyErasureTest {
                     .required("id")
                     .asString();
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(server.api().get(path).expect(200).findValuesAsString("reason"))
-                        .containsExactly("open_transaction"));
+            .untilAsserted(() ->
+                assertThat(server.api().get(path).expect(200).findValuesAsString("reason"))
+                    .containsExactly("open_transaction"));
         server.post("/queue", "{'name':'q','topics':['t'],'from':'earliest'}").expect(201);
         JsonNode taken =
             server.post("/queue/q/take", "{'max_events':9,'wait_ms':50000}").expect(200);
@@ -100,13 +99,12 @@ class KafkaKeyErasureTest {
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);
       await()
-          .until(
-              () -> {
-                consumer
-                    .poll(Duration.ofMillis(100))
-                    .forEach(each -> records.add(each.offset() + ":" + each.key()));
-                return consumer.position(partition) == 6;
-              });
+          .until(() -> {
+            consumer
+                .poll(Duration.ofMillis(100))
+                .forEach(each -> records.add(each.offset() + ":" + each.key()));
+            return consumer.position(partition) == 6;
+          });
     }
     return records;
   }

@@ -259,14 +259,13 @@ class NewServerTest {
     List<Callable<InProcessServer>> starts = new ArrayList<>();
     for (String peer : peers) {
       Path data = directory.resolve("node-" + starts.size());
-      starts.add(
-          () ->
-              InProcessServer.start(
-                  data,
-                  flag,
-                  "--create-cluster",
-                  "--peer=" + peer,
-                  "--join=" + String.join(",", peers)));
+      starts.add(() ->
+          InProcessServer.start(
+              data,
+              flag,
+              "--create-cluster",
+              "--peer=" + peer,
+              "--join=" + String.join(",", peers)));
     }
     try (ExecutorService executor = Executors.newCachedThreadPool()) {
       return executor.invokeAll(starts).stream().map(Future::resultNow).toList();

@@ -108,11 +108,9 @@ class NodeReadinessTest {
     start(4);
     eventually(() -> get(4, IN_SYNC).expect(200));
 
-    running.forEach(
-        (node, wiring) ->
-            assertThat(wiring.describeKafkaEndpoints())
-                .containsExactly(
-                    "Kafka: 127.0.0.1:" + kafkaPorts.get(node - 1) + " for cluster main"));
+    running.forEach((node, wiring) ->
+        assertThat(wiring.describeKafkaEndpoints())
+            .containsExactly("Kafka: 127.0.0.1:" + kafkaPorts.get(node - 1) + " for cluster main"));
   }
 
   @Test
@@ -221,11 +219,10 @@ class NodeReadinessTest {
 
     eventually(() -> assertServesWithoutController(voter));
     eventually(() -> assertServesWithoutController(4));
-    eventually(
-        () ->
-            assertThat(get(4, "/node").body().findValuesAsString("state"))
-                .filteredOn("up"::equals)
-                .hasSize(2));
+    eventually(() ->
+        assertThat(get(4, "/node").body().findValuesAsString("state"))
+            .filteredOn("up"::equals)
+            .hasSize(2));
     assertThat(kafkaMetadata(4).brokers()).as("last known addresses").hasSize(4);
 
     stopAll();

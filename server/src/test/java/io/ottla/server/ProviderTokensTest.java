@@ -111,14 +111,13 @@ class ProviderTokensTest {
     assertThat(detail(get(withGroupPath, "/topic").expect(403)))
         .contains("\"groups\"", "/ops", "oidc.permissions");
     Map.of(forAccount, "\"aud\"", withGroupPath, "/ops")
-        .forEach(
-            (token, reason) -> {
-              try (Admin admin = adminWith(token)) {
-                assertThatThrownBy(() -> admin.listTopics().names().get())
-                    .hasCauseInstanceOf(SaslAuthenticationException.class)
-                    .hasMessageContaining(reason);
-              }
-            });
+        .forEach((token, reason) -> {
+          try (Admin admin = adminWith(token)) {
+            assertThatThrownBy(() -> admin.listTopics().names().get())
+                .hasCauseInstanceOf(SaslAuthenticationException.class)
+                .hasMessageContaining(reason);
+          }
+        });
     assertThat(problems()).doesNotContain("cannot_verify_tokens", ISSUER);
     assertThat(api.get("/health/ready").expect(200).toString()).doesNotContain("identity provider");
   }

@@ -114,10 +114,9 @@ class ReplayEqualityTest {
             .formatted(name));
     String events =
         IntStream.range(0, 6)
-            .mapToObj(
-                n ->
-                    "{'topic':'%s','partition':%s,'key':'k%s','value':{'n':%3$s}}"
-                        .formatted(name, n % 3, n))
+            .mapToObj(n ->
+                "{'topic':'%s','partition':%s,'key':'k%s','value':{'n':%3$s}}"
+                    .formatted(name, n % 3, n))
             .collect(Collectors.joining(","));
     long producer = post("/producer", "{'name':'p'}").required("producer_id").asLong();
     post("/transaction?sequence=1&producer_id=" + producer, "{'events':[" + events + "]}");
@@ -170,10 +169,9 @@ class ReplayEqualityTest {
   private void offloadSegment() throws Exception {
     fillSegments("tiered", "delete");
     await()
-        .until(
-            () ->
-                server.api().get("/topic/tiered").expect(200).findPath("local_bytes").asLong()
-                    < 1_000_000);
+        .until(() ->
+            server.api().get("/topic/tiered").expect(200).findPath("local_bytes").asLong()
+                < 1_000_000);
   }
 
   private void fillSegments(String topic, String policy) throws Exception {
@@ -195,11 +193,10 @@ class ReplayEqualityTest {
     List<Long> sums = new ArrayList<>();
     await()
         .pollInterval(Duration.ofSeconds(1))
-        .until(
-            () -> {
-              sums.add(backUp().groups().stream().mapToLong(GroupCut::index).sum());
-              return Collections.frequency(sums, sums.getLast()) > 5;
-            });
+        .until(() -> {
+          sums.add(backUp().groups().stream().mapToLong(GroupCut::index).sum());
+          return Collections.frequency(sums, sums.getLast()) > 5;
+        });
   }
 
   private void takeSnapshots() {

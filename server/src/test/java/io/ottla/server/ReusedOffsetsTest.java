@@ -125,10 +125,8 @@ class ReusedOffsetsTest {
             Map.of("group.id", topic, "group.protocol", protocol, "auto.offset.reset", "latest"))) {
       consumer.subscribe(List.of(topic));
       await()
-          .until(
-              () ->
-                  consumer.poll(Duration.ofMillis(100)).isEmpty()
-                      && !consumer.assignment().isEmpty());
+          .until(() ->
+              consumer.poll(Duration.ofMillis(100)).isEmpty() && !consumer.assignment().isEmpty());
       assertThat(consumer.position(new TopicPartition(topic, 0))).isZero();
       publish(topic, "unread");
 
@@ -181,10 +179,8 @@ class ReusedOffsetsTest {
   private static void subscribeAtEnd(KafkaConsumer<String, String> consumer, String topic) {
     consumer.subscribe(List.of(topic));
     await()
-        .until(
-            () ->
-                consumer.poll(Duration.ofMillis(100)).isEmpty()
-                    && !consumer.assignment().isEmpty());
+        .until(() ->
+            consumer.poll(Duration.ofMillis(100)).isEmpty() && !consumer.assignment().isEmpty());
     assertThat(consumer.position(new TopicPartition(topic, 0))).isPositive();
   }
 
@@ -262,13 +258,12 @@ class ReusedOffsetsTest {
 
   private void pollUntil(KafkaConsumer<String, String> consumer, String... values) {
     await()
-        .untilAsserted(
-            () -> {
-              consumer
-                  .poll(Duration.ofMillis(100))
-                  .forEach(event -> received.add(event.value().replace("\"", "")));
-              assertThat(received).contains(values);
-            });
+        .untilAsserted(() -> {
+          consumer
+              .poll(Duration.ofMillis(100))
+              .forEach(event -> received.add(event.value().replace("\"", "")));
+          assertThat(received).contains(values);
+        });
   }
 
   private static void create(String topic) throws Exception {

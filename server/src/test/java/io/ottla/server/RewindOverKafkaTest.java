@@ -82,20 +82,18 @@ class RewindOverKafkaTest {
     var heartbeat = new HeartbeatRequestData().setGroupId("g").setMemberId(first.memberId());
     heartbeat.setGenerationId(first.generationId());
     await()
-        .until(
-            () ->
-                start(3, heartbeat).get().errorCounts().containsKey(Errors.REBALANCE_IN_PROGRESS));
+        .until(() ->
+            start(3, heartbeat).get().errorCounts().containsKey(Errors.REBALANCE_IN_PROGRESS));
     return second;
   }
 
   private Future<AbstractResponse> start(int version, ApiMessage request) {
     var response =
-        new FutureTask<>(
-            () -> {
-              try (var socket = new KafkaSocket(port)) {
-                return socket.call(version, request);
-              }
-            });
+        new FutureTask<>(() -> {
+          try (var socket = new KafkaSocket(port)) {
+            return socket.call(version, request);
+          }
+        });
     Thread.startVirtualThread(response);
     return response;
   }

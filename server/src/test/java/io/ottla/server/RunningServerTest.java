@@ -9,10 +9,9 @@ class RunningServerTest {
   @Test
   void stopReturnsExitCodeEvenIfThreadCannotStart() {
     int exitCode =
-        RunningServer.stop(
-            () -> {
-              throw new OutOfMemoryError("unable to create native thread");
-            });
+        RunningServer.stop(() -> {
+          throw new OutOfMemoryError("unable to create native thread");
+        });
 
     assertThat(exitCode).isEqualTo(1);
   }

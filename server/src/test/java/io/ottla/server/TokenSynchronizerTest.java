@@ -61,12 +61,11 @@ class TokenSynchronizerTest {
     }
 
     private void failWritesTo(String name) {
-      disk.setFault(
-          (operation, path) -> {
-            if (operation == FaultInjectingDisk.Operation.WRITE && path.endsWith(name)) {
-              throw new IOException("No space left on device");
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (operation == FaultInjectingDisk.Operation.WRITE && path.endsWith(name)) {
+          throw new IOException("No space left on device");
+        }
+      });
     }
 
     @Override
@@ -380,10 +379,9 @@ class TokenSynchronizerTest {
     TokenSet original = receivingNode.tokens.file().read();
     String tooLong = original.text() + " ".repeat(TokenSynchronizer.MAX_CHARS);
 
-    assertThatThrownBy(
-            () ->
-                receivingNode.sharedTokens.replace(
-                    original, receivingNode.tokens.file().parse(tooLong)))
+    assertThatThrownBy(() ->
+            receivingNode.sharedTokens.replace(
+                original, receivingNode.tokens.file().parse(tooLong)))
         .isInstanceOf(ServiceException.class)
         .hasMessageContaining("revoke some tokens first");
     assertThat(receivingNode.tokens.file().read().text())

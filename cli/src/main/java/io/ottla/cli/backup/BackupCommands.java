@@ -134,9 +134,8 @@ public final class BackupCommands {
         Table deleted = new Table("CLUSTER", "DELETED TOPIC", "ID", "DELETED AT");
         listing
             .deletedTopics()
-            .forEach(
-                topic ->
-                    deleted.addRow(topic.cluster(), topic.name(), topic.id(), topic.deletedAt()));
+            .forEach(topic ->
+                deleted.addRow(topic.cluster(), topic.name(), topic.id(), topic.deletedAt()));
         console().printLine("");
         deleted.print(console());
       }

@@ -44,11 +44,10 @@ final class ClusterTree {
         "topic " + topic.name(),
         topic.partitionDetails().stream()
             .filter(partition -> partition.replicas().contains(broker))
-            .map(
-                partition ->
-                    new Node(
-                        "partition " + partition.partition() + ": " + role(partition, broker),
-                        List.of()))
+            .map(partition ->
+                new Node(
+                    "partition " + partition.partition() + ": " + role(partition, broker),
+                    List.of()))
             .toList());
   }
 

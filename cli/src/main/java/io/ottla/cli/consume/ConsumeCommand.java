@@ -366,12 +366,11 @@ public final class ConsumeCommand extends ServerCommand {
         new TopicConsumeLoop(mayBeFiltered ? request.withMaxWait(Duration.ZERO) : request, printer);
     List<TopicConsumeLoop.Source> sources =
         partitions.stream()
-            .map(
-                info ->
-                    new TopicConsumeLoop.Source(
-                        info.partition(),
-                        createSource(context, info, printer),
-                        endOffsets.get(info.partition())))
+            .map(info ->
+                new TopicConsumeLoop.Source(
+                    info.partition(),
+                    createSource(context, info, printer),
+                    endOffsets.get(info.partition())))
             .toList();
     loop.printExisting(sources);
     if (follow) {
@@ -383,12 +382,11 @@ public final class ConsumeCommand extends ServerCommand {
       Map<Integer, Long> leaderEndOffsets = resolveEndOffsets(context, awaitLeaders(context));
       loop.printExisting(
           sources.stream()
-              .map(
-                  source ->
-                      new TopicConsumeLoop.Source(
-                          source.partition(),
-                          source.events(),
-                          leaderEndOffsets.get(source.partition())))
+              .map(source ->
+                  new TopicConsumeLoop.Source(
+                      source.partition(),
+                      source.events(),
+                      leaderEndOffsets.get(source.partition())))
               .toList());
     }
     return ExitCode.OK;
@@ -406,17 +404,16 @@ public final class ConsumeCommand extends ServerCommand {
   private List<PartitionBounds> awaitLeaders(ReadContext context) throws InterruptedException {
     return context
         .retrier()
-        .call(
-            () -> {
-              List<PartitionBounds> current = currentBounds(context);
-              if (!allHaveLeaders(current)) {
-                throw OttlaException.noResponse(
-                    "no_leader",
-                    "A partition has no reachable leader, so its newest events may be missing.",
-                    null);
-              }
-              return current;
-            });
+        .call(() -> {
+          List<PartitionBounds> current = currentBounds(context);
+          if (!allHaveLeaders(current)) {
+            throw OttlaException.noResponse(
+                "no_leader",
+                "A partition has no reachable leader, so its newest events may be missing.",
+                null);
+          }
+          return current;
+        });
   }
 
   /** Returns the partition given by {@code --partition}, or all partitions without that option. */

@@ -238,9 +238,8 @@ final class GroupConsumeLoop {
     skipGaps(assigned);
     List<PartitionProgress> unfinished =
         assigned.stream()
-            .filter(
-                progress ->
-                    isBeforeEnd(progress, endOffsets.getOrDefault(progress.partition(), 0L)))
+            .filter(progress ->
+                isBeforeEnd(progress, endOffsets.getOrDefault(progress.partition(), 0L)))
             .toList();
     for (PartitionProgress progress : unfinished) {
       if (hasOpenTransaction(progress) && lastPage().events().isEmpty()) {
@@ -314,14 +313,13 @@ final class GroupConsumeLoop {
    * the commit for the rest.
    */
   private void commitIndividually() {
-    uncommittedOffsets.forEach(
-        (partition, offset) -> {
-          try {
-            commitPart(Map.of(partition, offset));
-          } catch (OttlaException e) {
-            reportCommitFailure(e);
-          }
-        });
+    uncommittedOffsets.forEach((partition, offset) -> {
+      try {
+        commitPart(Map.of(partition, offset));
+      } catch (OttlaException e) {
+        reportCommitFailure(e);
+      }
+    });
   }
 
   private CommittedOffsets commitPart(Map<TopicPartition, Long> offsets) {

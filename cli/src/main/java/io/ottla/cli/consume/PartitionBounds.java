@@ -19,14 +19,13 @@ record PartitionBounds(
   /** Returns the bounds of all partitions. */
   static List<PartitionBounds> of(TopicDescription topic) {
     return topic.partitionDetails().stream()
-        .map(
-            info ->
-                new PartitionBounds(
-                    info.partition(),
-                    info.startOffset(),
-                    info.endOffset(),
-                    info.lastStableOffset(),
-                    info.leader() != null))
+        .map(info ->
+            new PartitionBounds(
+                info.partition(),
+                info.startOffset(),
+                info.endOffset(),
+                info.lastStableOffset(),
+                info.leader() != null))
         .toList();
   }
 

@@ -154,9 +154,8 @@ public final class OffsetCommands {
       Table table = new Table("TOPIC", "PARTITION", "COMMITTED");
       committed
           .offsets()
-          .forEach(
-              (partition, offset) ->
-                  table.addRow(partition.topic(), partition.partition(), offset));
+          .forEach((partition, offset) ->
+              table.addRow(partition.topic(), partition.partition(), offset));
       print(committed.json(), table);
     }
 

@@ -31,13 +31,12 @@ record ResetPlan(String group, String topic, List<Change> changes) {
   static ResetPlan of(
       TopicDescription topic, String group, Map<Integer, Long> from, Map<Integer, Long> to) {
     List<Change> changes = new ArrayList<>();
-    to.forEach(
-        (partition, offset) -> {
-          if (partition >= topic.partitions()) {
-            throw CommandFailure.usage(topic.name() + " has no partition " + partition);
-          }
-          changes.add(new Change(partition, from.get(partition), offset));
-        });
+    to.forEach((partition, offset) -> {
+      if (partition >= topic.partitions()) {
+        throw CommandFailure.usage(topic.name() + " has no partition " + partition);
+      }
+      changes.add(new Change(partition, from.get(partition), offset));
+    });
     return new ResetPlan(group, topic.name(), changes);
   }
 

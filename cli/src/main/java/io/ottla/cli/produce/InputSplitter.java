@@ -126,15 +126,14 @@ final class InputSplitter {
           "the input is UTF-16, so nothing was sent: pipe it through `iconv -f UTF-16 -t UTF-8`,"
               + " or send it as one value with --whole");
     }
-    DECOMPRESS_COMMANDS.forEach(
-        (magic, command) -> {
-          if (hexPrefix.matches(magic + ".*")) {
-            throw CommandFailure.failed(
-                "the input is compressed, so nothing was sent: pipe it through `"
-                    + command
-                    + "`, or send it as one value with --whole");
-          }
-        });
+    DECOMPRESS_COMMANDS.forEach((magic, command) -> {
+      if (hexPrefix.matches(magic + ".*")) {
+        throw CommandFailure.failed(
+            "the input is compressed, so nothing was sent: pipe it through `"
+                + command
+                + "`, or send it as one value with --whole");
+      }
+    });
   }
 
   /**

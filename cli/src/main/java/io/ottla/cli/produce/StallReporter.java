@@ -61,10 +61,8 @@ final class StallReporter implements AutoCloseable {
       }
       List<String> publishWarnings =
           readiness.warnings().stream()
-              .filter(
-                  warning ->
-                      warning.startsWith("publishing is rejected")
-                          || warning.startsWith("cluster "))
+              .filter(warning ->
+                  warning.startsWith("publishing is rejected") || warning.startsWith("cluster "))
               .toList();
       return publishWarnings.isEmpty()
           ? "the server is slow, or at a limit"

@@ -36,12 +36,11 @@ final class BrokenPipeMonitor {
     Thread.ofPlatform()
         .daemon()
         .name("broken-pipe-monitor")
-        .start(
-            () -> {
-              if (awaitBrokenPipe(NO_TIMEOUT)) {
-                System.exit(ExitCode.OK);
-              }
-            });
+        .start(() -> {
+          if (awaitBrokenPipe(NO_TIMEOUT)) {
+            System.exit(ExitCode.OK);
+          }
+        });
   }
 
   /** Returns whether the pipe is closed, without blocking. */

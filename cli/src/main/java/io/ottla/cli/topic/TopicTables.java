@@ -118,10 +118,8 @@ final class TopicTables {
     for (PartitionDescription partition : topic.partitionDetails()) {
       partition
           .unavailable()
-          .forEach(
-              range ->
-                  unavailable.addRow(
-                      partition.partition(), range.firstOffset(), range.lastOffset()));
+          .forEach(range ->
+              unavailable.addRow(partition.partition(), range.firstOffset(), range.lastOffset()));
     }
     unavailable.printSection(console);
   }

@@ -139,11 +139,10 @@ class ProxiesIT {
 
   private void assertProxyWorks(String topic) throws IOException, InterruptedException {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              assertThat(proxy.isAlive()).isTrue();
-              assertResponseContains("", "/health/ready", "\"status\":\"ready\"");
-            });
+        .untilAsserted(() -> {
+          assertThat(proxy.isAlive()).isTrue();
+          assertResponseContains("", "/health/ready", "\"status\":\"ready\"");
+        });
     assertResponseContains(
         "-d '{\"name\":\"%s\",\"partitions\":1}'".formatted(topic), "/topic", topic);
     assertResponseContains(

@@ -80,10 +80,8 @@ class StallReporterTest {
 
       try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {
         await()
-            .until(
-                () ->
-                    stderr()
-                        .endsWith(" are waiting to be committed: publishing is rejected: full\n"));
+            .until(() ->
+                stderr().endsWith(" are waiting to be committed: publishing is rejected: full\n"));
       }
     }
   }

@@ -40,17 +40,15 @@ class EventVariablesTest {
   @Test
   void decodedKeyIsItsTextIfItIsAStringAndOtherwiseItsJson() {
     Map.of("\"a\\\"b\"", "a\"b", "{\"id\":7}", "{\"id\":7}")
-        .forEach(
-            (json, expected) -> {
-              byte[] key = json.getBytes(UTF_8);
-              var event =
-                  ConsumerRecord.builder("t", 0, 0).key(key).uid("uid").keySchemaId(7).build();
+        .forEach((json, expected) -> {
+          byte[] key = json.getBytes(UTF_8);
+          var event = ConsumerRecord.builder("t", 0, 0).key(key).uid("uid").keySchemaId(7).build();
 
-              EventVariables.addTo(environment, event, 1);
+          EventVariables.addTo(environment, event, 1);
 
-              assertThat(environment).containsEntry("OTTLA_KEY", expected);
-              assertThat(event.keyText()).isEqualTo(expected);
-            });
+          assertThat(environment).containsEntry("OTTLA_KEY", expected);
+          assertThat(event.keyText()).isEqualTo(expected);
+        });
   }
 
   @Test

@@ -41,11 +41,8 @@ class RetrierTest {
 
       boolean ready =
           Retrier.withoutTimeout(console)
-              .call(
-                  () ->
-                      (attempts.incrementAndGet() < 3 ? unreachable : reachable)
-                          .readiness()
-                          .isReady());
+              .call(() ->
+                  (attempts.incrementAndGet() < 3 ? unreachable : reachable).readiness().isReady());
 
       assertThat(ready).isTrue();
       assertThat(err.toString(StandardCharsets.UTF_8).lines())
@@ -70,13 +67,12 @@ class RetrierTest {
   private void callDuringElection(Duration quietPeriod) throws InterruptedException {
     AtomicInteger attempts = new AtomicInteger();
     new Retrier(console, Duration.ofHours(1), quietPeriod)
-        .call(
-            () -> {
-              if (attempts.incrementAndGet() < 3) {
-                throw OttlaException.noResponse("no_leader", "A partition has no leader.", null);
-              }
-              return true;
-            });
+        .call(() -> {
+          if (attempts.incrementAndGet() < 3) {
+            throw OttlaException.noResponse("no_leader", "A partition has no leader.", null);
+          }
+          return true;
+        });
   }
 
   @Test

@@ -109,13 +109,12 @@ class HostileTestsTest {
       }
     }
     sources.keySet().forEach(name -> listed.putIfAbsent(name, 0L));
-    listed.forEach(
-        (name, expected) -> {
-          long actual = countListenersAndPools(sources.getOrDefault(name, ""));
-          if (actual != expected) {
-            violations.add("%s has %d, but %d are listed".formatted(name, actual, expected));
-          }
-        });
+    listed.forEach((name, expected) -> {
+      long actual = countListenersAndPools(sources.getOrDefault(name, ""));
+      if (actual != expected) {
+        violations.add("%s has %d, but %d are listed".formatted(name, actual, expected));
+      }
+    });
     return violations;
   }
 

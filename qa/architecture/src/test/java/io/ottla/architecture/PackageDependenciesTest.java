@@ -263,9 +263,8 @@ class PackageDependenciesTest {
 
     assertThat(importers)
         .isNotEmpty()
-        .allMatch(
-            name ->
-                names("service service.monitoring").contains(name) || isIn(name, "service.admin"));
+        .allMatch(name ->
+            names("service service.monitoring").contains(name) || isIn(name, "service.admin"));
   }
 
   @Test
@@ -385,10 +384,8 @@ class PackageDependenciesTest {
 
   private Stream<Dependency> dependencies() {
     return ottlaPackages()
-        .flatMap(
-            from ->
-                relativeNames(imports.get(OTTLA_PREFIX + from))
-                    .map(to -> new Dependency(from, to)));
+        .flatMap(from ->
+            relativeNames(imports.get(OTTLA_PREFIX + from)).map(to -> new Dependency(from, to)));
   }
 
   private Stream<String> ottlaPackages() {
@@ -397,9 +394,8 @@ class PackageDependenciesTest {
 
   private Stream<String> usersOf(String library) {
     return ottlaPackages()
-        .filter(
-            name ->
-                imports.get(OTTLA_PREFIX + name).stream().anyMatch(used -> isIn(used, library)));
+        .filter(name ->
+            imports.get(OTTLA_PREFIX + name).stream().anyMatch(used -> isIn(used, library)));
   }
 
   private static Stream<String> relativeNames(Set<String> names) {

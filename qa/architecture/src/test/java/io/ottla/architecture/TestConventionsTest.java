@@ -86,13 +86,12 @@ class TestConventionsTest {
     return tree.testSources().stream()
         .filter(file -> !file.endsWith("TestConventionsTest.java"))
         .filter(file -> !file.toString().endsWith("Benchmark.java"))
-        .flatMap(
-            file ->
-                pattern
-                    .matcher(tree.text(file).orElseThrow())
-                    .results()
-                    .filter(isViolation)
-                    .map(match -> file.getFileName() + ": " + match.group()))
+        .flatMap(file ->
+            pattern
+                .matcher(tree.text(file).orElseThrow())
+                .results()
+                .filter(isViolation)
+                .map(match -> file.getFileName() + ": " + match.group()))
         .toList();
   }
 }

@@ -100,11 +100,10 @@ class TestTiersTest {
   void everyPatternOfAStepSelectsATest() {
     var patterns =
         selectionsIn(scriptsOfAllTiers()).stream()
-            .flatMap(
-                selection ->
-                    Stream.of(selection.patterns().split(",", -1))
-                        .filter(pattern -> !pattern.startsWith("!"))
-                        .map(pattern -> new Selection(selection.suffix(), pattern)));
+            .flatMap(selection ->
+                Stream.of(selection.patterns().split(",", -1))
+                    .filter(pattern -> !pattern.startsWith("!"))
+                    .map(pattern -> new Selection(selection.suffix(), pattern)));
 
     assertThat(patterns).isNotEmpty().allMatch(pattern -> testClasses().anyMatch(pattern::selects));
   }

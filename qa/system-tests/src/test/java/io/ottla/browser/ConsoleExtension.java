@@ -128,13 +128,12 @@ final class ConsoleExtension
     browserContext.setDefaultTimeout(HangTimeout.MILLIS);
     browserContext.onConsoleMessage(this::onConsoleMessage);
     browserContext.onWebError(error -> browserErrors.add(error.error()));
-    browserContext.onRequest(
-        request -> {
-          if (request.url().startsWith("http")
-              && allowedServers.stream().noneMatch(request.url()::startsWith)) {
-            browserErrors.add("request to another server: " + request.url());
-          }
-        });
+    browserContext.onRequest(request -> {
+      if (request.url().startsWith("http")
+          && allowedServers.stream().noneMatch(request.url()::startsWith)) {
+        browserErrors.add("request to another server: " + request.url());
+      }
+    });
     page = browserContext.newPage();
     page.navigate(server.url().toString());
   }

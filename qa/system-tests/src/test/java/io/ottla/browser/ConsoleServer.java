@@ -130,13 +130,12 @@ record ConsoleServer(URI url, Path directory, Runnable stopAction) implements Au
         .map(Api::parse)
         .map(value -> new Quake(value, value.required("time").asLong()))
         .sorted(Comparator.comparingLong(Quake::timeMs))
-        .forEach(
-            quake -> {
-              var event = Api.object().put("timestamp", quake.timeMs);
-              event.set("key", quake.value.required("net"));
-              event.set("value", quake.value);
-              lines.append(event).append('\n');
-            });
+        .forEach(quake -> {
+          var event = Api.object().put("timestamp", quake.timeMs);
+          event.set("key", quake.value.required("net"));
+          event.set("value", quake.value);
+          lines.append(event).append('\n');
+        });
     return lines.toString().getBytes(StandardCharsets.UTF_8);
   }
 

@@ -347,10 +347,9 @@ class EventsIT {
 
     assertThat(Files.readAllLines(download.path()))
         .singleElement()
-        .satisfies(
-            line ->
-                assertThat(Api.parse(line).required("value").required("a").asString())
-                    .isEqualTo("b\nc"));
+        .satisfies(line ->
+            assertThat(Api.parse(line).required("value").required("a").asString())
+                .isEqualTo("b\nc"));
   }
 
   @Test
@@ -492,9 +491,8 @@ class EventsIT {
     assertThat(console.rows(EVENTS_TABLE).first()).isVisible();
     assertThat(console.page().locator("td.time").allTextContents())
         .isNotEmpty()
-        .allSatisfy(
-            time ->
-                assertThat(Instant.parse(time.replace(' ', 'T') + "Z")).isBetween(since, until));
+        .allSatisfy(time ->
+            assertThat(Instant.parse(time.replace(' ', 'T') + "Z")).isBetween(since, until));
   }
 
   @Test

@@ -203,14 +203,13 @@ class IncidentsIT {
     var config = ConsumerConfig.builder(url.toString()).group("payments").build();
     try (var consumer = new OttlaConsumer(config)) {
       consumer.subscribe(Incidents.ORDERS_TOPIC);
-      consumer.run(
-          record -> {
-            Incidents.processOrder(record.valueText());
-            remaining.remove(record.valueText());
-            if (remaining.isEmpty()) {
-              consumer.wakeup();
-            }
-          });
+      consumer.run(record -> {
+        Incidents.processOrder(record.valueText());
+        remaining.remove(record.valueText());
+        if (remaining.isEmpty()) {
+          consumer.wakeup();
+        }
+      });
     }
   }
 }

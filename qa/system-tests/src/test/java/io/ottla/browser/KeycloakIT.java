@@ -179,11 +179,10 @@ class KeycloakIT {
         double before = closedConnections(consumer);
         await()
             .pollInSameThread()
-            .until(
-                () -> {
-                  var _ = consumer.poll(Duration.ofMillis(100));
-                  return closedConnections(consumer) > before + 1;
-                });
+            .until(() -> {
+              var _ = consumer.poll(Duration.ofMillis(100));
+              return closedConnections(consumer) > before + 1;
+            });
       }
     } finally {
       keycloak.signal("CONT");
@@ -226,13 +225,12 @@ class KeycloakIT {
     List<String> values = new ArrayList<>();
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              for (ConsumerRecord<String, String> event : consumer.poll(Duration.ofMillis(100))) {
-                values.add(event.value());
-              }
-              return values.stream().anyMatch(text -> text.contains(value));
-            });
+        .until(() -> {
+          for (ConsumerRecord<String, String> event : consumer.poll(Duration.ofMillis(100))) {
+            values.add(event.value());
+          }
+          return values.stream().anyMatch(text -> text.contains(value));
+        });
   }
 
   private static KafkaConsumer<String, String> consumer(String token) {

@@ -81,12 +81,11 @@ class ScaleIT {
       for (int i = 0; i < count; i++) {
         int index = i;
         futures.add(
-            executor.submit(
-                () -> {
-                  Api.Reply reply = request.send(index);
-                  assertThat(reply.status()).as("%s", reply).isLessThan(300);
-                  return null;
-                }));
+            executor.submit(() -> {
+              Api.Reply reply = request.send(index);
+              assertThat(reply.status()).as("%s", reply).isLessThan(300);
+              return null;
+            }));
       }
       for (Future<?> future : futures) {
         future.get();
@@ -124,11 +123,9 @@ class ScaleIT {
     return ProcessHandle.current()
         .descendants()
         .map(ProcessHandle::info)
-        .filter(
-            process ->
-                process.command().orElse("").endsWith("/java")
-                    || List.of(process.arguments().orElse(new String[0]))
-                        .contains("--type=renderer"))
+        .filter(process ->
+            process.command().orElse("").endsWith("/java")
+                || List.of(process.arguments().orElse(new String[0])).contains("--type=renderer"))
         .flatMap(process -> process.totalCpuDuration().stream())
         .mapToLong(Duration::toMillis)
         .sum();

@@ -57,11 +57,10 @@ class FromKafkaPageIT {
      */
     String pattern() {
       return text.lines()
-          .map(
-              line ->
-                  Stream.of(line.split("\\s+", -1))
-                      .map(token -> Pattern.quote(token).replace("…", "\\E.*\\Q"))
-                      .collect(Collectors.joining("\\s+")))
+          .map(line ->
+              Stream.of(line.split("\\s+", -1))
+                  .map(token -> Pattern.quote(token).replace("…", "\\E.*\\Q"))
+                  .collect(Collectors.joining("\\s+")))
           .collect(Collectors.joining("\\s*\\R(?s:.*?)"));
     }
   }

@@ -537,11 +537,10 @@ final class GroupCases {
         ((OffsetFetchResponseData) response.data())
             .groups().getFirst().topics().stream()
                 .flatMap(result -> result.partitions().stream())
-                .map(
-                    partition ->
-                        partition.errorCode() == 0
-                            ? "offset " + partition.committedOffset()
-                            : Errors.forCode(partition.errorCode()).name())
+                .map(partition ->
+                    partition.errorCode() == 0
+                        ? "offset " + partition.committedOffset()
+                        : Errors.forCode(partition.errorCode()).name())
                 .collect(Collectors.joining());
     return new Outcome(errorOf(response), offsets);
   }
@@ -578,14 +577,13 @@ final class GroupCases {
     var described = ((ConsumerGroupDescribeResponseData) response.data()).groups().getFirst();
     List<String> members =
         described.members().stream()
-            .map(
-                member ->
-                    "%s%s owns %s of %s"
-                        .formatted(
-                            member.memberId(),
-                            member.memberEpoch() < 0 ? " is away and" : "",
-                            partitionsOf(member.assignment()),
-                            partitionsOf(member.targetAssignment())))
+            .map(member ->
+                "%s%s owns %s of %s"
+                    .formatted(
+                        member.memberId(),
+                        member.memberEpoch() < 0 ? " is away and" : "",
+                        partitionsOf(member.assignment()),
+                        partitionsOf(member.targetAssignment())))
             .sorted()
             .toList();
     return new Outcome(

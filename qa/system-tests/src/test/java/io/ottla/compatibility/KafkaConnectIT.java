@@ -206,10 +206,9 @@ class KafkaConnectIT {
   private void awaitSinkLines(String... lines) {
     Awaitility.await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () -> {
-              assertThat(sink).exists();
-              assertThat(Files.readAllLines(sink)).containsExactly(lines);
-            });
+        .untilAsserted(() -> {
+          assertThat(sink).exists();
+          assertThat(Files.readAllLines(sink)).containsExactly(lines);
+        });
   }
 }

@@ -65,11 +65,10 @@ class KafkaStreamsIT {
 
   private static void awaitCounts(KafkaCluster cluster, Map<String, Integer> expected) {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              assertThat(readCounts(cluster, "counts")).isEqualTo(expected);
-              assertThat(readCounts(cluster, "counts-by-day")).isEqualTo(expected);
-            });
+        .untilAsserted(() -> {
+          assertThat(readCounts(cluster, "counts")).isEqualTo(expected);
+          assertThat(readCounts(cluster, "counts-by-day")).isEqualTo(expected);
+        });
   }
 
   /** Returns the latest count of each word. */
@@ -89,32 +88,28 @@ class KafkaStreamsIT {
 
   private static void awaitCommits(KafkaCluster cluster, String topic) {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              JsonNode offsets =
-                  cluster.api().get("/offset?group=word-count&topic=" + topic).expect(200);
-              assertThat(offsets.required("partitions"))
-                  .allSatisfy(
-                      partition ->
-                          assertThat(partition.path("committed").asLong(0))
-                              .isEqualTo(partition.required("end_offset").asLong()));
-            });
+        .untilAsserted(() -> {
+          JsonNode offsets =
+              cluster.api().get("/offset?group=word-count&topic=" + topic).expect(200);
+          assertThat(offsets.required("partitions"))
+              .allSatisfy(partition ->
+                  assertThat(partition.path("committed").asLong(0))
+                      .isEqualTo(partition.required("end_offset").asLong()));
+        });
   }
 
   /** Waits until the application has consumed and purged all records of its repartition topic. */
   private static void awaitRepartitionPurge(KafkaCluster cluster) {
     Awaitility.await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        cluster
-                            .api()
-                            .get("/topic/" + REPARTITION_TOPIC)
-                            .expect(200)
-                            .required("partition_details"))
-                    .allSatisfy(
-                        partition ->
-                            assertThat(partition.required("start_offset"))
-                                .isEqualTo(partition.required("end_offset"))));
+        .untilAsserted(() ->
+            assertThat(
+                    cluster
+                        .api()
+                        .get("/topic/" + REPARTITION_TOPIC)
+                        .expect(200)
+                        .required("partition_details"))
+                .allSatisfy(partition ->
+                    assertThat(partition.required("start_offset"))
+                        .isEqualTo(partition.required("end_offset"))));
   }
 }

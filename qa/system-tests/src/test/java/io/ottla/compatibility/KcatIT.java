@@ -71,10 +71,9 @@ class KcatIT {
             .toList();
     assertThat(batches)
         .isNotEmpty()
-        .allSatisfy(
-            batch ->
-                assertThat(batch.toLowerCase(Locale.ROOT))
-                    .contains("compresscodec: " + codec, "isvalid: true"));
+        .allSatisfy(batch ->
+            assertThat(batch.toLowerCase(Locale.ROOT))
+                .contains("compresscodec: " + codec, "isvalid: true"));
   }
 
   private static Path leaderSegmentFile(String topic) throws IOException, InterruptedException {

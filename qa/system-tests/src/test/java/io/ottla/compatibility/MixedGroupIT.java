@@ -99,14 +99,12 @@ class MixedGroupIT {
   private static void awaitMembers(KafkaCluster cluster, int count) {
     Awaitility.await()
         .ignoreExceptions()
-        .untilAsserted(
-            () -> {
-              JsonNode members =
-                  cluster.api().get("/group/" + GROUP).expect(200).required("members");
-              assertThat(members).hasSize(count);
-              assertThat(members)
-                  .allSatisfy(member -> assertThat(member.required("assignment")).isNotEmpty());
-            });
+        .untilAsserted(() -> {
+          JsonNode members = cluster.api().get("/group/" + GROUP).expect(200).required("members");
+          assertThat(members).hasSize(count);
+          assertThat(members)
+              .allSatisfy(member -> assertThat(member.required("assignment")).isNotEmpty());
+        });
   }
 
   private static void publish(KafkaCluster cluster, int firstValue)
@@ -123,14 +121,13 @@ class MixedGroupIT {
     Set<String> expected =
         Set.copyOf(IntStream.range(0, count).mapToObj(Integer::toString).toList());
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              Set<String> consumed = new HashSet<>();
-              for (String member : List.of("kcat", "java", "python")) {
-                consumed.addAll(consumedBy(member));
-              }
-              assertThat(consumed).containsAll(expected);
-            });
+        .untilAsserted(() -> {
+          Set<String> consumed = new HashSet<>();
+          for (String member : List.of("kcat", "java", "python")) {
+            consumed.addAll(consumedBy(member));
+          }
+          assertThat(consumed).containsAll(expected);
+        });
   }
 
   /** Returns the values that a member has printed so far. */

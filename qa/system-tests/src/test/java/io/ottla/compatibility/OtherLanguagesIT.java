@@ -130,12 +130,10 @@ class OtherLanguagesIT {
   void clientReadsCompactedTopicToEnd(ReferenceClient client)
       throws IOException, InterruptedException {
     Awaitility.await()
-        .until(
-            () -> {
-              var events =
-                  cluster.api().get("/events?partition=0&offset=0&topic=" + COMPACTED_TOPIC);
-              return events.expect(200).required("events").get(0).required("offset").asLong() > 0;
-            });
+        .until(() -> {
+          var events = cluster.api().get("/events?partition=0&offset=0&topic=" + COMPACTED_TOPIC);
+          return events.expect(200).required("events").get(0).required("offset").asLong() > 0;
+        });
 
     List<String> consumed =
         client
@@ -252,15 +250,14 @@ class OtherLanguagesIT {
     Process consumer = client.start("follow", cluster.bootstrapServers(), name, name);
     try {
       Awaitility.await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          cluster
-                              .api()
-                              .get("/offset?group=" + name)
-                              .body()
-                              .findValuesAsString("committed"))
-                      .containsExactly("4"));
+          .untilAsserted(() ->
+              assertThat(
+                      cluster
+                          .api()
+                          .get("/offset?group=" + name)
+                          .body()
+                          .findValuesAsString("committed"))
+                  .containsExactly("4"));
       cluster.api().post("/events", Api.object().put("topic", name).put("value", 2)).expect(201);
 
       // Debian's kafka-python supports only read_uncommitted.

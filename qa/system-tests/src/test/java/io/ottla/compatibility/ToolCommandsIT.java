@@ -79,12 +79,11 @@ class ToolCommandsIT {
             .toList();
     String[] arguments =
         commands.stream()
-            .map(
-                command ->
-                    command
-                        .text()
-                        .replace("@", "--bootstrap-server " + bootstrap)
-                        .replace("$DIR", directory.toString()))
+            .map(command ->
+                command
+                    .text()
+                    .replace("@", "--bootstrap-server " + bootstrap)
+                    .replace("$DIR", directory.toString()))
             .toArray(String[]::new);
 
     List<Result> results =

@@ -58,15 +58,14 @@ class TransactionsIT {
       await()
           .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(30))
-          .until(
-              () -> {
-                cluster
-                    .api()
-                    .post("/events", Api.object().put("topic", "text").put("value", "be be"))
-                    .expect(201);
-                lineCount.incrementAndGet();
-                return readValues("counts").size() > countBefore + 1 && hasOpenTransaction();
-              });
+          .until(() -> {
+            cluster
+                .api()
+                .post("/events", Api.object().put("topic", "text").put("value", "be be"))
+                .expect(201);
+            lineCount.incrementAndGet();
+            return readValues("counts").size() > countBefore + 1 && hasOpenTransaction();
+          });
       if (kill % 2 == 0) {
         clientProcess.destroyForcibly().waitFor();
       } else {
@@ -75,20 +74,19 @@ class TransactionsIT {
     }
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () -> {
-              assertThat(
-                      cluster
-                          .api()
-                          .get("/offset?group=word-count")
-                          .expect(200)
-                          .findValuesAsString("lag"))
-                  .containsOnly("0");
-              assertThat(readValues("counts"))
-                  .isSorted()
-                  .doesNotHaveDuplicates()
-                  .endsWith(2 * lineCount.get());
-            });
+        .untilAsserted(() -> {
+          assertThat(
+                  cluster
+                      .api()
+                      .get("/offset?group=word-count")
+                      .expect(200)
+                      .findValuesAsString("lag"))
+              .containsOnly("0");
+          assertThat(readValues("counts"))
+              .isSorted()
+              .doesNotHaveDuplicates()
+              .endsWith(2 * lineCount.get());
+        });
   }
 
   private void startWordCount() throws IOException {

@@ -93,16 +93,15 @@ class AgeingIT {
     long countedBytes = countedSegmentBytes() - earlySegmentBytes;
     // A compaction pass in progress holds memory until it ends.
     await()
-        .untilAsserted(
-            () -> {
-              long growthBytes = liveHeapBytes() - earlyHeapBytes;
-              System.out.printf(
-                  "live heap: earlyBytes=%d growthBytes=%d countedBytes=%d%n",
-                  earlyHeapBytes, growthBytes, countedBytes);
-              assertThat(growthBytes)
-                  .isLessThan(earlyHeapBytes / 5)
-                  .isLessThan(countedBytes + UNCOUNTED_GROWTH_BYTES);
-            });
+        .untilAsserted(() -> {
+          long growthBytes = liveHeapBytes() - earlyHeapBytes;
+          System.out.printf(
+              "live heap: earlyBytes=%d growthBytes=%d countedBytes=%d%n",
+              earlyHeapBytes, growthBytes, countedBytes);
+          assertThat(growthBytes)
+              .isLessThan(earlyHeapBytes / 5)
+              .isLessThan(countedBytes + UNCOUNTED_GROWTH_BYTES);
+        });
     assertThat(countedBytes).as("the heap for new segments").isPositive();
     assertThat(metric("ottla_key_index_bytes{")).isPositive();
     double codeBytes = metric("jvm_memory_pool_used_bytes{pool=\"Code");
@@ -156,15 +155,14 @@ class AgeingIT {
         new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
       for (; rounds * ROUND_BYTES < storedBytes && failure.get() == null; rounds++) {
         byte[] key = ("key-" + rounds % COMPACTED_KEYS).getBytes(StandardCharsets.UTF_8);
-        PARTITIONS.forEach(
-            (topic, partitions) -> {
-              for (int partition = 0; partition < partitions; partition++) {
-                var _ =
-                    producer.send(
-                        new ProducerRecord<>(topic, partition, key, VALUE),
-                        (_, error) -> failure.compareAndSet(null, error));
-              }
-            });
+        PARTITIONS.forEach((topic, partitions) -> {
+          for (int partition = 0; partition < partitions; partition++) {
+            var _ =
+                producer.send(
+                    new ProducerRecord<>(topic, partition, key, VALUE),
+                    (_, error) -> failure.compareAndSet(null, error));
+          }
+        });
         if (rounds % 20 == 10) {
           acceptJobs();
         }

@@ -166,11 +166,10 @@ class BrowserStreamIT {
   private static void awaitCount(Chromium chromium, int count) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(50))
-        .untilAsserted(
-            () ->
-                assertThat(chromium.evaluate("got.length").asInt())
-                    .as("%s", chromium.evaluate(STREAM_STATE_SCRIPT))
-                    .isGreaterThanOrEqualTo(count));
+        .untilAsserted(() ->
+            assertThat(chromium.evaluate("got.length").asInt())
+                .as("%s", chromium.evaluate(STREAM_STATE_SCRIPT))
+                .isGreaterThanOrEqualTo(count));
   }
 
   /**

@@ -93,13 +93,12 @@ class ConfigurationIT {
       assertSlowClientsTimeOut(server);
 
       assertThat(accessLog())
-          .anySatisfy(
-              line -> {
-                assertThat(line.path("method").asString()).isEqualTo("POST");
-                assertThat(line.path("path").asString()).isEqualTo("/events");
-                assertThat(line.path("status").asInt()).isEqualTo(413);
-                assertThat(line.path("remote").asString()).isEqualTo("127.0.0.1");
-              })
+          .anySatisfy(line -> {
+            assertThat(line.path("method").asString()).isEqualTo("POST");
+            assertThat(line.path("path").asString()).isEqualTo("/events");
+            assertThat(line.path("status").asInt()).isEqualTo(413);
+            assertThat(line.path("remote").asString()).isEqualTo("127.0.0.1");
+          })
           .noneSatisfy(line -> assertThat(line.toString()).contains("topic=t"));
       assertThat(directory.resolve("etc/data")).isDirectory();
       assertThat(Files.readAllLines(server.log()).stream().filter(line -> line.startsWith("{")))
@@ -135,10 +134,9 @@ class ConfigurationIT {
           """);
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(accessLog())
-                      .anyMatch(line -> line.path("request_id").asString().equals("stalled")));
+          .untilAsserted(() ->
+              assertThat(accessLog())
+                  .anyMatch(line -> line.path("request_id").asString().equals("stalled")));
       assertThat(stalled.getInputStream().readAllBytes().length)
           .as("bytes received before the server closed the connection")
           .isLessThan(12_000_000);

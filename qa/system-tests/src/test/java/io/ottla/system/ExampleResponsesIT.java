@@ -222,12 +222,11 @@ class ExampleResponsesIT {
     response
         .headers()
         .map()
-        .forEach(
-            (name, values) -> {
-              if (!IGNORED_HEADERS.contains(name)) {
-                values.forEach(value -> text.append(name).append(": ").append(value).append('\n'));
-              }
-            });
+        .forEach((name, values) -> {
+          if (!IGNORED_HEADERS.contains(name)) {
+            values.forEach(value -> text.append(name).append(": ").append(value).append('\n'));
+          }
+        });
     if (!HEADERS_ONLY_OPERATIONS.contains(operation.id())) {
       text.append('\n')
           .append(isSearch(operation) ? sortByPartition(response.body()) : response.body());

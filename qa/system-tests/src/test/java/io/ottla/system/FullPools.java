@@ -102,14 +102,13 @@ final class FullPools implements AutoCloseable {
     sockets.add(socket);
     socket.setReceiveBufferSize(4096);
     socket.connect(new InetSocketAddress(api.url().getHost(), api.url().getPort()));
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            socket.getOutputStream().write(request.getBytes(US_ASCII));
-          } catch (IOException e) {
-            // The server has given this client's memory to another, or the test has ended.
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        socket.getOutputStream().write(request.getBytes(US_ASCII));
+      } catch (IOException e) {
+        // The server has given this client's memory to another, or the test has ended.
+      }
+    });
   }
 
   @Override

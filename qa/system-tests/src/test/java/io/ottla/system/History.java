@@ -79,46 +79,43 @@ public final class History {
   public List<String> findViolations(Map<Integer, SortedMap<Long, String>> readByPartition) {
     List<String> violations = new ArrayList<>();
     Map<String, Position> readPositions = new HashMap<>();
-    readByPartition.forEach(
-        (partition, values) -> {
-          long expectedOffset = values.isEmpty() ? 0 : values.firstKey();
-          for (var entry : values.entrySet()) {
-            if (entry.getKey() != expectedOffset) {
-              violations.add(
-                  "gap: partition "
-                      + partition
-                      + ", "
-                      + entry.getKey()
-                      + " read instead of offset "
-                      + expectedOffset);
-            }
-            expectedOffset = entry.getKey() + 1;
-            Position position = new Position(partition, entry.getKey());
-            Position previous = readPositions.put(entry.getValue(), position);
-            if (previous != null) {
-              violations.add(
-                  "duplicate: " + entry.getValue() + " at " + previous + " and at " + position);
-            }
-          }
-        });
-    acked.forEach(
-        (value, position) -> {
-          if (!position.equals(readPositions.get(value))) {
-            violations.add(
-                "lost write: "
-                    + value
-                    + " acked at "
-                    + position
-                    + ", read at "
-                    + readPositions.get(value));
-          }
-        });
-    readPositions.forEach(
-        (value, position) -> {
-          if (!acked.containsKey(value)) {
-            checkRead(value, position).ifPresent(violations::add);
-          }
-        });
+    readByPartition.forEach((partition, values) -> {
+      long expectedOffset = values.isEmpty() ? 0 : values.firstKey();
+      for (var entry : values.entrySet()) {
+        if (entry.getKey() != expectedOffset) {
+          violations.add(
+              "gap: partition "
+                  + partition
+                  + ", "
+                  + entry.getKey()
+                  + " read instead of offset "
+                  + expectedOffset);
+        }
+        expectedOffset = entry.getKey() + 1;
+        Position position = new Position(partition, entry.getKey());
+        Position previous = readPositions.put(entry.getValue(), position);
+        if (previous != null) {
+          violations.add(
+              "duplicate: " + entry.getValue() + " at " + previous + " and at " + position);
+        }
+      }
+    });
+    acked.forEach((value, position) -> {
+      if (!position.equals(readPositions.get(value))) {
+        violations.add(
+            "lost write: "
+                + value
+                + " acked at "
+                + position
+                + ", read at "
+                + readPositions.get(value));
+      }
+    });
+    readPositions.forEach((value, position) -> {
+      if (!acked.containsKey(value)) {
+        checkRead(value, position).ifPresent(violations::add);
+      }
+    });
     return violations;
   }
 }

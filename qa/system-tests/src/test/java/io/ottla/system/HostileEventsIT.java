@@ -259,11 +259,10 @@ class HostileEventsIT {
         "headers",
         event -> {
           var list = event.putNull("value").putArray("header_list");
-          headers.forEachEntry(
-              (name, value) ->
-                  list.addObject()
-                      .put("name", name)
-                      .put("value_base64", value.asString().getBytes(UTF_8)));
+          headers.forEachEntry((name, value) ->
+              list.addObject()
+                  .put("name", name)
+                  .put("value_base64", value.asString().getBytes(UTF_8)));
         },
         event -> assertThat(event.path("header_list").size()).isEqualTo(10_000));
   }

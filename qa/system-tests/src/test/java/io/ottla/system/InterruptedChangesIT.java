@@ -113,14 +113,13 @@ class InterruptedChangesIT {
   private int sendAndKillController(int round, Request request) throws Exception {
     int controller = findController();
     FutureTask<Integer> status =
-        new FutureTask<>(
-            () -> {
-              try {
-                return sendTo(controller, request).status();
-              } catch (IOException e) {
-                return NO_RESPONSE;
-              }
-            });
+        new FutureTask<>(() -> {
+          try {
+            return sendTo(controller, request).status();
+          } catch (IOException e) {
+            return NO_RESPONSE;
+          }
+        });
     long startNanos = System.nanoTime();
     Thread.startVirtualThread(status);
     if (round == 0) {
@@ -219,12 +218,11 @@ class InterruptedChangesIT {
 
       int status = sendAndKillController(round, restore);
       await()
-          .until(
-              () ->
-                  !sendWithRetries(api -> api.get("/restore"))
-                      .expect(200)
-                      .findValuesAsString("state")
-                      .contains("running"));
+          .until(() ->
+              !sendWithRetries(api -> api.get("/restore"))
+                  .expect(200)
+                  .findValuesAsString("state")
+                  .contains("running"));
 
       if (status != 201 && describeTopic("saved", restoredTopic).status() == 404) {
         sendWithRetries(restore).expect(201);

@@ -52,14 +52,13 @@ class MemoryExhaustionIT {
       floodSockets.add(socket);
       socket.setReceiveBufferSize(4_096);
       socket.connect(new InetSocketAddress(server.url().getHost(), server.url().getPort()));
-      Thread.startVirtualThread(
-          () -> {
-            try {
-              socket.getOutputStream().write(request);
-            } catch (IOException e) {
-              // The server rejected the request, or the test closed the socket.
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try {
+          socket.getOutputStream().write(request);
+        } catch (IOException e) {
+          // The server rejected the request, or the test closed the socket.
+        }
+      });
     }
   }
 
@@ -95,9 +94,8 @@ class MemoryExhaustionIT {
 
       closeFloodSockets();
       Awaitility.await()
-          .until(
-              () ->
-                  ServerMemory.measure(server.pid()).heapBytes() < baselineBytes + 48L * MEBIBYTE);
+          .until(() ->
+              ServerMemory.measure(server.pid()).heapBytes() < baselineBytes + 48L * MEBIBYTE);
     }
   }
 

@@ -102,17 +102,16 @@ class NodesIT {
     for (int node = 1; node <= NODES; node++) {
       try (Api api = api(node)) {
         Awaitility.await()
-            .untilAsserted(
-                () -> {
-                  for (JsonNode partition :
-                      api.get("/topic/" + TOPIC).body().path("partition_details")) {
-                    assertThat(partition.required("replica_details")).hasSize(NODES);
-                    for (JsonNode replica : partition.required("replica_details")) {
-                      assertThat(replica.required("end_offset"))
-                          .isEqualTo(partition.required("end_offset"));
-                    }
-                  }
-                });
+            .untilAsserted(() -> {
+              for (JsonNode partition :
+                  api.get("/topic/" + TOPIC).body().path("partition_details")) {
+                assertThat(partition.required("replica_details")).hasSize(NODES);
+                for (JsonNode replica : partition.required("replica_details")) {
+                  assertThat(replica.required("end_offset"))
+                      .isEqualTo(partition.required("end_offset"));
+                }
+              }
+            });
         assertThat(history.findViolations(TopicReader.readAll(api, TOPIC)))
             .as("node %d", node)
             .isEmpty();
@@ -218,31 +217,29 @@ class NodesIT {
 
   private static void awaitIdenticalReplicas(Api api) {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              JsonNode check = api.get("/cluster/c1/check?topic=corrupt").expect(200);
-              JsonNode partition = check.required("partitions").get(0);
-              assertThat(partition.required("brokers")).hasSize(NODES);
-              assertThat(partition.required("compared_offsets").asInt()).isEqualTo(30);
-              assertThat(check.required("equal").asBoolean()).isTrue();
-            });
+        .untilAsserted(() -> {
+          JsonNode check = api.get("/cluster/c1/check?topic=corrupt").expect(200);
+          JsonNode partition = check.required("partitions").get(0);
+          assertThat(partition.required("brokers")).hasSize(NODES);
+          assertThat(partition.required("compared_offsets").asInt()).isEqualTo(30);
+          assertThat(check.required("equal").asBoolean()).isTrue();
+        });
   }
 
   @Test
   void forwardedResponseHasUrlOfHandlingNode() {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              List<String> nodeHeaders = new ArrayList<>();
-              for (ServerProcess node : nodes.all()) {
-                var response =
-                    node.url().resolve("/events?group=g&topic=" + TOPIC).toURL().openConnection();
-                nodeHeaders.add(response.getHeaderField("Ottla-Node"));
-              }
-              assertThat(nodeHeaders).containsNull();
-              String directUrl = nodes.all().get(nodeHeaders.indexOf(null)).url().toString();
-              assertThat(nodeHeaders).containsExactlyInAnyOrder(null, directUrl, directUrl);
-            });
+        .untilAsserted(() -> {
+          List<String> nodeHeaders = new ArrayList<>();
+          for (ServerProcess node : nodes.all()) {
+            var response =
+                node.url().resolve("/events?group=g&topic=" + TOPIC).toURL().openConnection();
+            nodeHeaders.add(response.getHeaderField("Ottla-Node"));
+          }
+          assertThat(nodeHeaders).containsNull();
+          String directUrl = nodes.all().get(nodeHeaders.indexOf(null)).url().toString();
+          assertThat(nodeHeaders).containsExactlyInAnyOrder(null, directUrl, directUrl);
+        });
   }
 
   private static void sendUntil(

@@ -176,9 +176,8 @@ final class NumberedLoad implements AutoCloseable {
           .noneMatch(acceptedValues::contains);
       if (!values.isEmpty()) {
         JsonNode ackResponse =
-            sendWithRetries(
-                    api ->
-                        api.post("/queue/q/ack", Api.object().set("accept", job.required("lease"))))
+            sendWithRetries(api ->
+                    api.post("/queue/q/ack", Api.object().set("accept", job.required("lease"))))
                 .expect(200);
         if (ackResponse.required("lost").isEmpty()) {
           acceptedValues.addAll(values);
@@ -206,17 +205,16 @@ final class NumberedLoad implements AutoCloseable {
       publisher.get();
     }
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              for (Future<?> reader : readers) {
-                if (reader.isDone()) {
-                  reader.get();
-                }
-              }
-              assertThat(List.of(consumedCount.get(), acceptedValues.size(), webhookValues.size()))
-                  .as("events received by the group, the queue and the webhook")
-                  .containsOnly(publishedCount.get());
-            });
+        .untilAsserted(() -> {
+          for (Future<?> reader : readers) {
+            if (reader.isDone()) {
+              reader.get();
+            }
+          }
+          assertThat(List.of(consumedCount.get(), acceptedValues.size(), webhookValues.size()))
+              .as("events received by the group, the queue and the webhook")
+              .containsOnly(publishedCount.get());
+        });
     assertThat(sendWithRetries(api -> api.get("/queue/q")).expect(200).required("accepted").asInt())
         .isEqualTo(publishedCount.get());
     return publishedCount.get();

@@ -95,20 +95,19 @@ class ReadByKeyKillIT {
   private void killDuringLoad() throws Exception {
     var keys = new Random(random.nextLong());
     FutureTask<Void> load =
-        new FutureTask<>(
-            () -> {
-              try {
-                for (int i = 0; i < MAX_PUBLISHES_PER_ROUND; i++) {
-                  api.get("/events?topic=t&key=absent"); // This has the new events indexed.
-                  publish(keys);
-                }
-              } catch (IOException e) {
-                if (server.awaitExit(Duration.ofSeconds(10)).isEmpty()) {
-                  throw e;
-                }
-              }
-              return null;
-            });
+        new FutureTask<>(() -> {
+          try {
+            for (int i = 0; i < MAX_PUBLISHES_PER_ROUND; i++) {
+              api.get("/events?topic=t&key=absent"); // This has the new events indexed.
+              publish(keys);
+            }
+          } catch (IOException e) {
+            if (server.awaitExit(Duration.ofSeconds(10)).isEmpty()) {
+              throw e;
+            }
+          }
+          return null;
+        });
     Thread.startVirtualThread(load);
     LoadPause.pause(Duration.ofMillis(random.nextInt(MAX_KILL_DELAY_MS)));
     assertThat(server.kill()).isEqualTo(137);

@@ -230,10 +230,9 @@ class ReadmeIT {
         var consumer = new OttlaConsumer(ConsumerConfig.builder(url).group("java").build())) {
       var results =
           values.stream()
-              .map(
-                  value ->
-                      producer.send(
-                          io.ottla.client.producer.ProducerRecord.ofJson("batched", "k", value)))
+              .map(value ->
+                  producer.send(
+                      io.ottla.client.producer.ProducerRecord.ofJson("batched", "k", value)))
               .toList();
       assertThat(results).noneMatch(Future::isDone);
       producer.flush();
@@ -254,14 +253,13 @@ class ReadmeIT {
     TopicUnderLoad load = createTopicUnderLoad("failover", 1);
     AtomicInteger crashed = new AtomicInteger();
 
-    load.inject(
-        () -> {
-          int leader = await().until(() -> leaderOf("failover"), id -> id != 0);
-          crashed.set(leader);
-          api.post(BROKERS + leader + "/stop", Api.object().put("mode", "crash")).expect(200);
-          load.awaitAcks(200);
-          await().until(() -> leaderOf("failover"), next -> next != 0 && next != leader);
-        });
+    load.inject(() -> {
+      int leader = await().until(() -> leaderOf("failover"), id -> id != 0);
+      crashed.set(leader);
+      api.post(BROKERS + leader + "/stop", Api.object().put("mode", "crash")).expect(200);
+      load.awaitAcks(200);
+      await().until(() -> leaderOf("failover"), next -> next != 0 && next != leader);
+    });
 
     load.assertNothingIsLost();
     api.post(BROKERS + crashed + "/start", Api.object()).expect(200);

@@ -74,11 +74,10 @@ class ReturningNodeIT {
     try (Api api = new Api(nodes.node(3).url())) {
       await()
           .ignoreExceptionsInstanceOf(IOException.class)
-          .untilAsserted(
-              () -> {
-                Api.Reply reply = api.get("/health/ready?scope=node");
-                assertThat(reply.status()).as("%s", reply.body()).isEqualTo(200);
-              });
+          .untilAsserted(() -> {
+            Api.Reply reply = api.get("/health/ready?scope=node");
+            assertThat(reply.status()).as("%s", reply.body()).isEqualTo(200);
+          });
       long fetchedBytes = metric(api, "ottla_copy_fetched_bytes_total");
       long reusedBytes = metric(api, "ottla_copy_reused_bytes_total");
       System.out.printf(
@@ -158,18 +157,17 @@ class ReturningNodeIT {
     List<Callable<Void>> writers = new ArrayList<>();
     for (int partition = 0; partition < partitions; partition++) {
       String path = "/events?topic=" + topic + "&partition=" + partition;
-      writers.add(
-          () -> {
-            for (int i = 0; i < Math.ceilDiv(count, partitions); i++) {
-              Callable<Api.Reply> post = () -> api.post(path, "application/octet-stream", value);
-              Api.Reply reply = post.call();
-              if (reply.status() == 503) {
-                reply = await().until(post, next -> next.status() != 503);
-              }
-              reply.expect(201);
-            }
-            return null;
-          });
+      writers.add(() -> {
+        for (int i = 0; i < Math.ceilDiv(count, partitions); i++) {
+          Callable<Api.Reply> post = () -> api.post(path, "application/octet-stream", value);
+          Api.Reply reply = post.call();
+          if (reply.status() == 503) {
+            reply = await().until(post, next -> next.status() != 503);
+          }
+          reply.expect(201);
+        }
+        return null;
+      });
     }
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<Void> writer : executor.invokeAll(writers)) {

@@ -144,13 +144,11 @@ class ScaleOutIT {
       }
       for (Future<?> restart :
           victims.stream()
-              .map(
-                  id ->
-                      executor.submit(
-                          () -> {
-                            nodes.restart(id);
-                            return id;
-                          }))
+              .map(id ->
+                  executor.submit(() -> {
+                    nodes.restart(id);
+                    return id;
+                  }))
               .toList()) {
         restart.get();
       }
@@ -163,13 +161,11 @@ class ScaleOutIT {
   private static void split(NumberedLoad load, int brokers) {
     Awaitility.await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(
-                        load.sendWithRetries(
-                            api ->
-                                api.patch("/cluster/c1", Api.object().put("num_brokers", brokers))))
-                    .matches(reply -> reply.status() == 200));
+        .untilAsserted(() ->
+            assertThat(
+                    load.sendWithRetries(
+                        api -> api.patch("/cluster/c1", Api.object().put("num_brokers", brokers))))
+                .matches(reply -> reply.status() == 200));
   }
 
   private void finishAndVerify(NumberedLoad load) throws Exception {
@@ -213,9 +209,8 @@ class ScaleOutIT {
     try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<?> task :
           IntStream.range(0, partitions)
-              .mapToObj(
-                  partition ->
-                      executor.submit(() -> fillPartition(api, partition, eventsPerPartition)))
+              .mapToObj(partition ->
+                  executor.submit(() -> fillPartition(api, partition, eventsPerPartition)))
               .toList()) {
         task.get();
       }
@@ -251,25 +246,21 @@ class ScaleOutIT {
     Awaitility.await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(300))
-        .untilAsserted(
-            () -> {
-              JsonNode status = load.sendWithRetries(api -> api.get("/node")).expect(200);
-              int brokers = status.findValues("in_sync").size();
-              assertThat(status.required("moves")).isEmpty();
-              assertThat(status.findValuesAsString("in_sync"))
-                  .as("%s", status)
-                  .containsOnly("true");
-              assertThat(
-                      status.findValues("brokers").stream()
-                          .map(JsonNode::size)
-                          .filter(size -> size > 0))
-                  .as("%s", status)
-                  .hasSize(nodeCount)
-                  .allMatch(
-                      size ->
-                          size <= Math.ceilDiv(brokers, nodeCount) && size >= brokers / nodeCount);
-              balancedStatus.set(status);
-            });
+        .untilAsserted(() -> {
+          JsonNode status = load.sendWithRetries(api -> api.get("/node")).expect(200);
+          int brokers = status.findValues("in_sync").size();
+          assertThat(status.required("moves")).isEmpty();
+          assertThat(status.findValuesAsString("in_sync")).as("%s", status).containsOnly("true");
+          assertThat(
+                  status.findValues("brokers").stream()
+                      .map(JsonNode::size)
+                      .filter(size -> size > 0))
+              .as("%s", status)
+              .hasSize(nodeCount)
+              .allMatch(
+                  size -> size <= Math.ceilDiv(brokers, nodeCount) && size >= brokers / nodeCount);
+          balancedStatus.set(status);
+        });
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     long movedBytes = 0;
     for (JsonNode node : Objects.requireNonNull(balancedStatus.get()).required("nodes")) {

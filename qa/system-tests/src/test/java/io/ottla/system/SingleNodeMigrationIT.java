@@ -210,9 +210,8 @@ class SingleNodeMigrationIT {
         Map<Integer, List<JsonNode>> current = withRetries(() -> readAllEvents(api));
         assertThat(current.values().stream().mapToInt(List::size).sum())
             .isGreaterThan(REQUESTS * EVENTS_PER_REQUEST);
-        expectedEvents.forEach(
-            (partition, before) ->
-                assertThat(current.get(partition).subList(0, before.size())).isEqualTo(before));
+        expectedEvents.forEach((partition, before) ->
+            assertThat(current.get(partition).subList(0, before.size())).isEqualTo(before));
         assertThat(withRetries(() -> committedOffsets(api))).isEqualTo(expectedOffsets);
       }
     }
@@ -235,10 +234,9 @@ class SingleNodeMigrationIT {
    */
   private void killDuringCopy(int node, Path stagingDirectory)
       throws IOException, InterruptedException {
-    await(
-        () ->
-            Files.exists(stagingDirectory)
-                || Files.exists(stagingDirectory.resolveSibling(".bootstrap-state")));
+    await(() ->
+        Files.exists(stagingDirectory)
+            || Files.exists(stagingDirectory.resolveSibling(".bootstrap-state")));
     processes.get(node).destroyForcibly().waitFor();
     launchAsNode(node);
   }

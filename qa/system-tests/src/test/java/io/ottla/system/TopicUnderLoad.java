@@ -122,13 +122,12 @@ final class TopicUnderLoad {
   /** Waits until the three replicas of each partition have the same files. */
   void awaitIdenticalReplicas() {
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              JsonNode description = api.get("/topic/" + topic).expect(200);
-              for (JsonNode partition : description.required("partition_details")) {
-                assertReplicasAreIdentical(partition, dataDirectory);
-              }
-            });
+        .untilAsserted(() -> {
+          JsonNode description = api.get("/topic/" + topic).expect(200);
+          for (JsonNode partition : description.required("partition_details")) {
+            assertReplicasAreIdentical(partition, dataDirectory);
+          }
+        });
   }
 
   private static void assertReplicasAreIdentical(JsonNode partition, Path dataDirectory)

@@ -81,9 +81,8 @@ public final class Golden {
             "(?ms)^== (?:" + titlePattern + "), (?<size>\\d+) bytes\n(.*?)(?=^== |\\z)")
         .matcher(Files.readString(expectedFile))
         .results()
-        .map(
-            section ->
-                parse(section.group(section.groupCount()), Integer.parseInt(section.group("size"))))
+        .map(section ->
+            parse(section.group(section.groupCount()), Integer.parseInt(section.group("size"))))
         .toList();
   }
 
@@ -93,9 +92,8 @@ public final class Golden {
       return Arrays.copyOf(section.isBlank() ? new byte[0] : section.getBytes(UTF_8), sizeBytes);
     }
     ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
-    rows.forEach(
-        row ->
-            bytes.put(Integer.parseInt(row.group(1), 16), HexFormat.of().parseHex(row.group(2))));
+    rows.forEach(row ->
+        bytes.put(Integer.parseInt(row.group(1), 16), HexFormat.of().parseHex(row.group(2))));
     return bytes.array();
   }
 

@@ -24,16 +24,15 @@ public record RetryCase(
     return Files.readAllLines(root.resolve("docs/internals/retries.md")).stream()
         .filter(line -> line.startsWith("| `"))
         .map(line -> List.of(line.replace("`", "").split("\\s*\\|\\s*", -1)))
-        .map(
-            cells ->
-                new RetryCase(
-                    cells.get(1),
-                    Integer.parseInt(cells.get(2)),
-                    cells.get(3),
-                    cells.get(4),
-                    cells.get(5),
-                    cells.get(6).equals("yes"),
-                    Boolean.parseBoolean(cells.get(7))))
+        .map(cells ->
+            new RetryCase(
+                cells.get(1),
+                Integer.parseInt(cells.get(2)),
+                cells.get(3),
+                cells.get(4),
+                cells.get(5),
+                cells.get(6).equals("yes"),
+                Boolean.parseBoolean(cells.get(7))))
         .toList();
   }
 

@@ -124,14 +124,13 @@ class DisconnectingProxyTest {
     try (DisconnectingProxy proxy = proxy(DisconnectingProxy.DisconnectPolicy.none());
         Socket client = connect(proxy)) {
       CompletableFuture<Integer> read =
-          CompletableFuture.supplyAsync(
-              () -> {
-                try {
-                  return client.getInputStream().read();
-                } catch (IOException e) {
-                  return -1;
-                }
-              });
+          CompletableFuture.supplyAsync(() -> {
+            try {
+              return client.getInputStream().read();
+            } catch (IOException e) {
+              return -1;
+            }
+          });
 
       assertThat(read.get()).isEqualTo(-1);
     }

@@ -12,16 +12,15 @@ class SeedsTest {
   void failureReportsSeedThatReproducesIt() {
     List<Long> usedSeeds = new ArrayList<>();
 
-    assertThatThrownBy(
-            () ->
-                Seeds.tryEach(
-                    20,
-                    seed -> {
-                      usedSeeds.add(seed);
-                      if (usedSeeds.size() == 3) {
-                        throw new IllegalStateException("wrong");
-                      }
-                    }))
+    assertThatThrownBy(() ->
+            Seeds.tryEach(
+                20,
+                seed -> {
+                  usedSeeds.add(seed);
+                  if (usedSeeds.size() == 3) {
+                    throw new IllegalStateException("wrong");
+                  }
+                }))
         .isInstanceOf(AssertionError.class)
         .hasMessage("with -Dottla.seed=%d: wrong", usedSeeds.getLast());
 

@@ -65,10 +65,9 @@ final class TransactBench implements Callable<Integer> {
       BenchTopic credits = site.createTopic("credits-" + round);
       List<String> bodies =
           consumerIds.stream()
-              .map(
-                  id ->
-                      "{\"consumer_id\":%d,\"offsets\":[{\"partition\":0,\"offset\":0}],\"events\":[%s,%s]}"
-                          .formatted(id, event(debits), event(credits)))
+              .map(id ->
+                  "{\"consumer_id\":%d,\"offsets\":[{\"partition\":0,\"offset\":0}],\"events\":[%s,%s]}"
+                      .formatted(id, event(debits), event(credits)))
               .toList();
       LoadResult publishes = run(site, "/events", List.of(event(input)));
       LoadResult transactions = run(site, "/transaction", bodies);

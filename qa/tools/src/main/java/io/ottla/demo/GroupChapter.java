@@ -198,8 +198,7 @@ final class GroupChapter {
   }
 
   private void printAssignments(List<Member> members) {
-    members.forEach(
-        member ->
-            report.line("consumer %d   partitions %s".formatted(member.id(), member.assignment())));
+    members.forEach(member ->
+        report.line("consumer %d   partitions %s".formatted(member.id(), member.assignment())));
   }
 }

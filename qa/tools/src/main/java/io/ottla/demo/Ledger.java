@@ -54,15 +54,13 @@ final class Ledger {
   /** Returns the partitions to which each key was written. */
   synchronized Map<String, Set<Integer>> partitionsByKey() {
     Map<String, Set<Integer>> partitions = new HashMap<>();
-    acked.forEach(
-        (partition, offsets) ->
-            offsets
-                .values()
-                .forEach(
-                    earthquake ->
-                        partitions
-                            .computeIfAbsent(earthquake.key(), key -> new HashSet<>())
-                            .add(partition)));
+    acked.forEach((partition, offsets) ->
+        offsets
+            .values()
+            .forEach(earthquake ->
+                partitions
+                    .computeIfAbsent(earthquake.key(), key -> new HashSet<>())
+                    .add(partition)));
     return partitions;
   }
 

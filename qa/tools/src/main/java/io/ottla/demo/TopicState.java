@@ -31,10 +31,9 @@ record TopicState(List<Partition> partitions) {
     boolean replicasInSync() {
       return replicas.size() == brokers.size()
           && replicas.stream()
-              .allMatch(
-                  replica ->
-                      replica.endOffset() == endOffset
-                          && replica.sizeBytes() == replicas.getFirst().sizeBytes());
+              .allMatch(replica ->
+                  replica.endOffset() == endOffset
+                      && replica.sizeBytes() == replicas.getFirst().sizeBytes());
     }
   }
 

@@ -92,18 +92,13 @@ final class Tour {
     report.chapter("Publish the first " + events.size() + " earthquakes, keyed by seismic network");
     publishInBatches(producer, events, BATCH);
     Map<Integer, Map<Long, Earthquake>> acked = ledger.byPartition();
-    acked.forEach(
-        (partition, offsets) ->
-            report.line(
-                "partition %d   %4d events   keys %s"
-                    .formatted(
-                        partition,
-                        offsets.size(),
-                        offsets.values().stream()
-                            .map(Earthquake::key)
-                            .distinct()
-                            .sorted()
-                            .toList())));
+    acked.forEach((partition, offsets) ->
+        report.line(
+            "partition %d   %4d events   keys %s"
+                .formatted(
+                    partition,
+                    offsets.size(),
+                    offsets.values().stream().map(Earthquake::key).distinct().sorted().toList())));
     report.check(
         ledger.ackCount() == events.size() && producer.offsetsAckedTwice() == 0,
         "each event is committed at a unique offset",
@@ -181,15 +176,14 @@ final class Tour {
     AtomicBoolean published = new AtomicBoolean();
     TourProducer publisher = new TourProducer(target, ledger);
     FutureTask<Void> publishing =
-        runAsync(
-            () -> {
-              try {
-                publishAndCrash(publisher, events, broker);
-              } finally {
-                published.set(true);
-              }
-              return null;
-            });
+        runAsync(() -> {
+          try {
+            publishAndCrash(publisher, events, broker);
+          } finally {
+            published.set(true);
+          }
+          return null;
+        });
     consumer.readUntil(() -> published.get() && hasReadAllAcked());
     join(publishing);
     TopicState after = TopicState.await(target, t -> !t.leaderCounts().containsKey(broker));
@@ -219,11 +213,10 @@ final class Tour {
     int crashIndex = Math.ceilDiv(events.size() / 3, SMALL_BATCH) * SMALL_BATCH;
     publishInBatches(publisher, events.subList(0, crashIndex), SMALL_BATCH);
     FutureTask<Void> crash =
-        runAsync(
-            () -> {
-              outage.crash(broker);
-              return null;
-            });
+        runAsync(() -> {
+          outage.crash(broker);
+          return null;
+        });
     publishInBatches(publisher, events.subList(crashIndex, events.size()), SMALL_BATCH);
     join(crash);
   }

@@ -66,9 +66,8 @@ final class Verification {
         outOfOrder.add(position + ", key " + actual.key());
       }
     }
-    acked.forEach(
-        (offset, earthquake) ->
-            lost.add("partition " + partition.number() + " offset " + offset + " is missing"));
+    acked.forEach((offset, earthquake) ->
+        lost.add("partition " + partition.number() + " offset " + offset + " is missing"));
   }
 
   private List<Delivery> readAll(TopicState.Partition partition)

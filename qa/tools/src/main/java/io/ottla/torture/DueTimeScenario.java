@@ -125,10 +125,9 @@ public final class DueTimeScenario {
       if (taken.path("events").isEmpty()) {
         Thread.sleep(POLL_INTERVAL);
       } else {
-        retry(
-            () ->
-                api.post("/queue/work/ack", Api.object().set("accept", taken.get("lease")))
-                    .expect(200));
+        retry(() ->
+            api.post("/queue/work/ack", Api.object().set("accept", taken.get("lease")))
+                .expect(200));
       }
     }
     Run.print("%s: %d deliveries checked so far", fault, checker.checkedCount());
@@ -187,12 +186,11 @@ public final class DueTimeScenario {
     Api api = apis.getFirst();
     publish(api, Api.object().put("id", "j" + ++jobCount).put("value", job));
     Instant sentAt = Instant.now();
-    retry(
-        () -> {
-          if (!take(api).findValuesAsString("value").contains(job)) {
-            throw new IOException("no take has returned " + job);
-          }
-        });
+    retry(() -> {
+      if (!take(api).findValuesAsString("value").contains(job)) {
+        throw new IOException("no take has returned " + job);
+      }
+    });
     checker.expect(job, sentAt.plus(LEASE), Instant.now().plus(LEASE));
   }
 
@@ -200,11 +198,10 @@ public final class DueTimeScenario {
   private JsonNode take(Api api) throws IOException, InterruptedException {
     List<JsonNode> responses = new ArrayList<>();
     Instant sentAt = Instant.now();
-    retry(
-        () ->
-            responses.add(
-                api.post("/queue/work/take", Api.object().put("wait_ms", 0).put("max_events", 100))
-                    .expect(200)));
+    retry(() ->
+        responses.add(
+            api.post("/queue/work/take", Api.object().put("wait_ms", 0).put("max_events", 100))
+                .expect(200)));
     JsonNode events = responses.getFirst().path("events");
     events.forEach(event -> checker.onDelivery(event.path("value").asString(), Instant.now()));
     if (events.isEmpty()) {
@@ -218,13 +215,12 @@ public final class DueTimeScenario {
   }
 
   private void create(String path, JsonNode settings) throws IOException, InterruptedException {
-    retry(
-        () -> {
-          Api.Reply reply = apis.getFirst().post(path, settings);
-          if (reply.status() != 409) {
-            expectSuccess(reply);
-          }
-        });
+    retry(() -> {
+      Api.Reply reply = apis.getFirst().post(path, settings);
+      if (reply.status() != 409) {
+        expectSuccess(reply);
+      }
+    });
   }
 
   private static void expectSuccess(Api.Reply reply) throws IOException {

@@ -274,14 +274,12 @@ public final class HostileClientsScenario {
   private void report(HostileClients clients) {
     clients
         .counts()
-        .forEach(
-            (abuse, count) -> {
-              Run.print("%,9d  %s", count, abuse);
-              if (count == 0) {
-                run.findings()
-                    .add(Anomaly.INCOMPLETE_RUN, "hostile action never completed: " + abuse);
-              }
-            });
+        .forEach((abuse, count) -> {
+          Run.print("%,9d  %s", count, abuse);
+          if (count == 0) {
+            run.findings().add(Anomaly.INCOMPLETE_RUN, "hostile action never completed: " + abuse);
+          }
+        });
     Run.print("responses: %s", clients.responseCounts());
     List<Double> sorted = slowdowns.stream().sorted().toList();
     Run.print(

@@ -16,12 +16,10 @@ class BenchTargetTest {
       BenchTarget target =
           CommandLine.populateCommand(new BenchTarget(), "--url", server.url().toString());
 
-      assertThatThrownBy(
-              () ->
-                  target.run(
-                      _ -> {
-                        throw new IOException("no response");
-                      }))
+      assertThatThrownBy(() ->
+              target.run(_ -> {
+                throw new IOException("no response");
+              }))
           .hasMessage("no response");
 
       assertThat(server.requests()).last().asString().startsWith("DELETE /cluster/bench-");

@@ -125,12 +125,11 @@ class OneWayLinkIT {
   void heal() throws IOException, InterruptedException {
     network.heal();
     for (int id : NODES) {
-      eventually(
-          () -> {
-            api(id).get(READY + "?scope=node").expect(200);
-            assertThat(api(id).get(READY).body().toString()).doesNotContain("cannot connect");
-            assertThat(groupsLedBy(id)).isNotEmpty();
-          });
+      eventually(() -> {
+        api(id).get(READY + "?scope=node").expect(200);
+        assertThat(api(id).get(READY).body().toString()).doesNotContain("cannot connect");
+        assertThat(groupsLedBy(id)).isNotEmpty();
+      });
     }
     eventually(() -> nodeOf(Victim.METADATA_LEADER));
   }
@@ -184,10 +183,9 @@ class OneWayLinkIT {
 
     network.blockConnections(2, 1, Machine.PEER_PORT);
 
-    eventually(
-        () ->
-            assertThat(api(1).get(READY).expect(503).path("reasons").toString())
-                .contains("no reachable leader", "cannot connect to node 2"));
+    eventually(() ->
+        assertThat(api(1).get(READY).expect(503).path("reasons").toString())
+            .contains("no reachable leader", "cannot connect to node 2"));
     api(1).get(READY + "?scope=node").expect(503);
     api(2).get(READY).expect(200);
   }
@@ -206,11 +204,10 @@ class OneWayLinkIT {
   }
 
   private void awaitNoLeaderOn(int victim) {
-    eventually(
-        () -> {
-          assertThat(groupsLedBy(victim)).isEmpty();
-          assertThat(isController(victim)).isFalse();
-        });
+    eventually(() -> {
+      assertThat(groupsLedBy(victim)).isEmpty();
+      assertThat(isController(victim)).isFalse();
+    });
   }
 
   private Map<String, Object> kafkaSettings(List<Integer> bootstrapNodes) {
@@ -253,11 +250,10 @@ class OneWayLinkIT {
       consumer.subscribe(List.of("t"));
       await()
           .pollInSameThread()
-          .untilAsserted(
-              () -> {
-                consumer.poll(POLL_TIMEOUT).forEach(event -> unread.remove(event.value()));
-                assertThat(unread).isEmpty();
-              });
+          .untilAsserted(() -> {
+            consumer.poll(POLL_TIMEOUT).forEach(event -> unread.remove(event.value()));
+            assertThat(unread).isEmpty();
+          });
       consumer.commitSync();
     }
   }

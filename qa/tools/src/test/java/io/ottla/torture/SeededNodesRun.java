@@ -96,10 +96,9 @@ public record SeededNodesRun(
     // The other nodes may be unable to make progress without this one. It is then resumed anyway.
     Awaitility.await()
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () ->
-                deployment.probes().failoverNanos(startNanos, node.id()).isPresent()
-                    || System.nanoTime() - startNanos > MAX_PAUSE.toNanos());
+        .until(() ->
+            deployment.probes().failoverNanos(startNanos, node.id()).isPresent()
+                || System.nanoTime() - startNanos > MAX_PAUSE.toNanos());
     LoadPause.pause(Duration.ofSeconds(1));
     node.signal("CONT");
   }

@@ -124,12 +124,11 @@ public record SeededRun(
     // There is no progress without a majority, or if the bug makes the server unresponsive.
     Awaitility.await()
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () ->
-                hasExpectedAnomaly(run)
-                    || System.nanoTime() - deadlineNanos > 0
-                    || (loadedServer.history().ackedCount() >= targetAcks
-                        && loadedServer.workload().commitCount() >= targetCommits));
+        .until(() ->
+            hasExpectedAnomaly(run)
+                || System.nanoTime() - deadlineNanos > 0
+                || (loadedServer.history().ackedCount() >= targetAcks
+                    && loadedServer.workload().commitCount() >= targetCommits));
     return hasExpectedAnomaly(run);
   }
 

@@ -37,14 +37,13 @@ public record BrokerEndpoint(
     return extraBindings.stream()
         .filter(binding -> binding.listener() == listener)
         .findAny()
-        .map(
-            binding ->
-                new BrokerEndpoint(
-                    id,
-                    true,
-                    binding.advertisedHost(),
-                    OptionalInt.of(binding.advertisedPort()),
-                    List.of()))
+        .map(binding ->
+            new BrokerEndpoint(
+                id,
+                true,
+                binding.advertisedHost(),
+                OptionalInt.of(binding.advertisedPort()),
+                List.of()))
         .orElseGet(() -> unreachable(id));
   }
 

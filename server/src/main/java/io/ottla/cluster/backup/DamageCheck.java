@@ -185,9 +185,8 @@ final class DamageCheck {
 
   private void examine(ObjectRef object, Optional<OffsetRange> range) throws IOException {
     findDamage(object)
-        .ifPresent(
-            reason ->
-                found.put(object.key(), new DamagedObject(object.key(), reason, true, range)));
+        .ifPresent(reason ->
+            found.put(object.key(), new DamagedObject(object.key(), reason, true, range)));
   }
 
   private Optional<Reason> findDamage(ObjectRef object) throws IOException {

@@ -98,20 +98,19 @@ final class GarbageCollection {
     }
     boolean mayDelete = damaged.isEmpty();
     List<BackupLease> others = findOtherHolders();
-    archive.forEachPage(
-        page -> {
-          requireNotCancelled();
-          page.forEach(unseen::remove);
-          if (mayDelete) {
-            List<String> keys =
-                page.stream()
-                    .map(ObjectInfo::key)
-                    .filter(key -> isBelowMark(key) && !needed.contains(key))
-                    .filter(key -> others.stream().noneMatch(lease -> lease.protects(key)))
-                    .toList();
-            ParallelIo.forEach(keys, ClusterArchive.PARALLEL_REQUESTS, this::deleteUnlessFence);
-          }
-        });
+    archive.forEachPage(page -> {
+      requireNotCancelled();
+      page.forEach(unseen::remove);
+      if (mayDelete) {
+        List<String> keys =
+            page.stream()
+                .map(ObjectInfo::key)
+                .filter(key -> isBelowMark(key) && !needed.contains(key))
+                .filter(key -> others.stream().noneMatch(lease -> lease.protects(key)))
+                .toList();
+        ParallelIo.forEach(keys, ClusterArchive.PARALLEL_REQUESTS, this::deleteUnlessFence);
+      }
+    });
     unseen.forEach(object -> damaged.add(object.key()));
     return damaged;
   }

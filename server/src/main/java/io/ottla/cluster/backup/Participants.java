@@ -70,15 +70,14 @@ record Participants(BackupHost host, BackupParticipant local) {
     Set<Integer> wanted = new HashSet<>();
     reports.values().forEach(response -> wanted.addAll(response.wantedSnapshots()));
     Map<Integer, Leader> byGroup = new HashMap<>();
-    reports.forEach(
-        (node, response) -> {
-          for (LeaderReport report : response.leaders()) {
-            byGroup.merge(
-                report.group(),
-                new Leader(node, report, wanted.contains(report.group())),
-                (a, b) -> a.report().term() > b.report().term() ? a : b);
-          }
-        });
+    reports.forEach((node, response) -> {
+      for (LeaderReport report : response.leaders()) {
+        byGroup.merge(
+            report.group(),
+            new Leader(node, report, wanted.contains(report.group())),
+            (a, b) -> a.report().term() > b.report().term() ? a : b);
+      }
+    });
     List<Leader> leaders = new ArrayList<>();
     for (int group = 0; group < groupCount; group++) {
       Leader leader = byGroup.get(group);

@@ -61,9 +61,8 @@ final class PendingWal {
 
   /** Returns the objects that the next restore point needs, and forgets those that it does not. */
   List<WalObject> objects() {
-    objects.removeIf(
-        object ->
-            object.ranges().stream().noneMatch(range -> groups.get(range.group()).needs(range)));
+    objects.removeIf(object ->
+        object.ranges().stream().noneMatch(range -> groups.get(range.group()).needs(range)));
     return List.copyOf(objects);
   }
 

@@ -66,17 +66,16 @@ final class PolledTasks<T> {
 
   /** Runs a task on an executor, and completes a future with its result or failure. */
   static <T> void run(Executor executor, CompletableFuture<T> future, Callable<T> task) {
-    executor.execute(
-        () -> {
-          try {
-            future.complete(task.call());
-          } catch (RuntimeException | Error e) {
-            // Only the message reaches the coordinator.
-            LOG.warn("backup task failed unexpectedly", e);
-            future.completeExceptionally(e);
-          } catch (Exception e) {
-            future.completeExceptionally(e);
-          }
-        });
+    executor.execute(() -> {
+      try {
+        future.complete(task.call());
+      } catch (RuntimeException | Error e) {
+        // Only the message reaches the coordinator.
+        LOG.warn("backup task failed unexpectedly", e);
+        future.completeExceptionally(e);
+      } catch (Exception e) {
+        future.completeExceptionally(e);
+      }
+    });
   }
 }

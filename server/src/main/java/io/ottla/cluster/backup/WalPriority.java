@@ -54,13 +54,10 @@ final class WalPriority {
   private synchronized void onStarted(List<EntryRange> ranges) {
     boolean isContinuation =
         ranges.stream()
-            .anyMatch(
-                range ->
-                    lastRanges.stream()
-                        .anyMatch(
-                            last ->
-                                last.group() == range.group()
-                                    && last.lastIndex() == range.lastIndex()));
+            .anyMatch(range ->
+                lastRanges.stream()
+                    .anyMatch(last ->
+                        last.group() == range.group() && last.lastIndex() == range.lastIndex()));
     if (!isContinuation) {
       startMs = clock.millis();
     }

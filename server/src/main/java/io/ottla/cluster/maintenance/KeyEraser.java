@@ -158,12 +158,11 @@ final class KeyEraser {
   /** Returns whether the group has rewritten segments that can return to the bucket. */
   private boolean hasRecalledSegments(DataGroup group) {
     return group.localLeader().stream()
-        .anyMatch(
-            leader ->
-                leader.partitions().stream()
-                    .filter(replica -> replica.remoteExtent().sizeBytes() > 0)
-                    .flatMap(replica -> offloadableSegments(cluster, leader, replica).stream())
-                    .anyMatch(segment -> segment.compactions() > 0));
+        .anyMatch(leader ->
+            leader.partitions().stream()
+                .filter(replica -> replica.remoteExtent().sizeBytes() > 0)
+                .flatMap(replica -> offloadableSegments(cluster, leader, replica).stream())
+                .anyMatch(segment -> segment.compactions() > 0));
   }
 
   /**

@@ -106,10 +106,9 @@ public final class ProducerExpiry {
       List<Long> ids =
           cluster.view().producers().stream()
               .filter(producer -> producer.owner().equals(owner))
-              .filter(
-                  producer ->
-                      lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs())
-                          < idleBeforeMs)
+              .filter(producer ->
+                  lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs())
+                      < idleBeforeMs)
               .map(Producer::id)
               .toList();
       expire(ids);

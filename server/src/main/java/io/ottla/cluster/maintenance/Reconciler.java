@@ -249,11 +249,10 @@ public final class Reconciler implements AutoCloseable {
     table
         .schedules()
         .nextFreeableMs(now.wallMs())
-        .ifPresent(
-            dueMs ->
-                schedulePass(
-                    Duration.ofMillis(Math.max(dueMs - now.wallMs(), 0))
-                        .plus(IdleTracker.IDLE_POLL_INTERVAL)));
+        .ifPresent(dueMs ->
+            schedulePass(
+                Duration.ofMillis(Math.max(dueMs - now.wallMs(), 0))
+                    .plus(IdleTracker.IDLE_POLL_INTERVAL)));
   }
 
   /**

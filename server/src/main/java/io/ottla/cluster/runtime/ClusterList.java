@@ -36,10 +36,9 @@ record ClusterList(
   /** Returns the offline cluster with this name, ignoring unlisted copies. */
   Optional<OfflineCluster> findOffline(String name) {
     return offlineClusters.stream()
-        .filter(
-            other ->
-                other.state() != OfflineCluster.OfflineState.UNLISTED
-                    && other.name().equals(Optional.of(name)))
+        .filter(other ->
+            other.state() != OfflineCluster.OfflineState.UNLISTED
+                && other.name().equals(Optional.of(name)))
         .findFirst();
   }
 
@@ -63,12 +62,11 @@ record ClusterList(
         find(name).map(cluster -> cluster.locator().ports().boundPorts()).orElse(List.of()),
         clusters.stream()
             .filter(other -> !other.name().equals(name))
-            .map(
-                other ->
-                    new ClusterPorts(
-                        other.name(),
-                        node.isPresent() ? brokerCount : other.brokers().size(),
-                        other.locator().ports()))
+            .map(other ->
+                new ClusterPorts(
+                    other.name(),
+                    node.isPresent() ? brokerCount : other.brokers().size(),
+                    other.locator().ports()))
             .toList());
   }
 

@@ -82,14 +82,13 @@ final class ClusterLoader {
       }
     }
     offlineClusters.addAll(scanUnlisted());
-    offlineClusters.forEach(
-        offline ->
-            LOG.warn(
-                "cluster is offline, its files are left untouched: logDirectory={} state={}"
-                    + " reason={}",
-                offline.logDirectory(),
-                offline.state(),
-                offline.reason()));
+    offlineClusters.forEach(offline ->
+        LOG.warn(
+            "cluster is offline, its files are left untouched: logDirectory={} state={}"
+                + " reason={}",
+            offline.logDirectory(),
+            offline.state(),
+            offline.reason()));
     int dataGroups = 0;
     for (var entry : opened.entrySet()) {
       int localBrokers = entry.getValue().brokerDirectories().initialLocalBrokerCount();

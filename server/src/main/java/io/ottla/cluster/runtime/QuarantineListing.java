@@ -57,12 +57,11 @@ public record QuarantineListing(List<ListedDirectory> directories) {
         if (node.id() == nodes.members().id()) {
           listings.put(node.id(), local(cluster, node.id()));
         } else if (node.isUp()) {
-          executor.execute(
-              () ->
-                  nodes
-                      .peers()
-                      .query(node.id(), new ListQuarantined(cluster.id()))
-                      .ifPresent(listing -> listings.put(node.id(), listing)));
+          executor.execute(() ->
+              nodes
+                  .peers()
+                  .query(node.id(), new ListQuarantined(cluster.id()))
+                  .ifPresent(listing -> listings.put(node.id(), listing)));
         }
       }
     }
@@ -75,14 +74,13 @@ public record QuarantineListing(List<ListedDirectory> directories) {
       return new QuarantineListing(
           cluster.brokerDirectories().listQuarantined().stream()
               .limit(MAX_PER_NODE)
-              .map(
-                  directory ->
-                      new ListedDirectory(
-                          node,
-                          directory.path().toString(),
-                          cluster.clock().now().toWallMs(directory.since().toEpochMilli()),
-                          directory.sizeBytes(),
-                          directory.reason()))
+              .map(directory ->
+                  new ListedDirectory(
+                      node,
+                      directory.path().toString(),
+                      cluster.clock().now().toWallMs(directory.since().toEpochMilli()),
+                      directory.sizeBytes(),
+                      directory.reason()))
               .toList());
     } catch (IOException e) {
       LOG.warn("failed to list quarantined directories: cluster={}", cluster.name(), e);

@@ -141,10 +141,9 @@ public final class RestoreTracker {
     }
 
     private void awaitExit() {
-      Uninterruptibles.await(
-          () -> {
-            var _ = exited.await(EXIT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
-          });
+      Uninterruptibles.await(() -> {
+        var _ = exited.await(EXIT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+      });
     }
   }
 

@@ -201,21 +201,20 @@ final class SingleNodeDeployment implements DeploymentMode {
 
     @Override
     public void recordRestore(RestoreRecord record) {
-      deployment.withProvisioningLock(
-          () -> {
-            Optional<String> objection = restores().validate(record);
-            if (objection.isPresent()) {
-              throw new ServiceException(ErrorCode.BACKUP_RUNNING, objection.get());
-            }
-            try {
-              DeploymentFiles files = provisioner.deploymentFiles();
-              files.setRestores(restores().with(record), files.restoredCluster());
-            } catch (IOException e) {
-              throw new ServiceException(
-                  ErrorCode.NOT_COMMITTED,
-                  "the status of the restore cannot be written: " + e.getMessage());
-            }
-          });
+      deployment.withProvisioningLock(() -> {
+        Optional<String> objection = restores().validate(record);
+        if (objection.isPresent()) {
+          throw new ServiceException(ErrorCode.BACKUP_RUNNING, objection.get());
+        }
+        try {
+          DeploymentFiles files = provisioner.deploymentFiles();
+          files.setRestores(restores().with(record), files.restoredCluster());
+        } catch (IOException e) {
+          throw new ServiceException(
+              ErrorCode.NOT_COMMITTED,
+              "the status of the restore cannot be written: " + e.getMessage());
+        }
+      });
     }
 
     @Override
@@ -267,14 +266,13 @@ final class SingleNodeDeployment implements DeploymentMode {
 
     @Override
     public void claim(TopicClaims.Claim claim) {
-      deployment.withProvisioningLock(
-          () -> {
-            try {
-              provisioner.deploymentFiles().claim(claim);
-            } catch (IOException e) {
-              throw new UncheckedIOException("failed to record the names of new topics", e);
-            }
-          });
+      deployment.withProvisioningLock(() -> {
+        try {
+          provisioner.deploymentFiles().claim(claim);
+        } catch (IOException e) {
+          throw new UncheckedIOException("failed to record the names of new topics", e);
+        }
+      });
     }
 
     @Override

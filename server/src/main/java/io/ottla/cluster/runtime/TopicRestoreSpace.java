@@ -36,14 +36,12 @@ record TopicRestoreSpace(Deployment deployment, DeploymentConfig config) {
     Optional<String> shortage =
         check(request)
             .description()
-            .or(
-                () ->
-                    deployment.peerQueries().queryAll(request).entrySet().stream()
-                        .flatMap(
-                            node ->
-                                node.getValue().description().stream()
-                                    .map(text -> "node " + node.getKey() + ": " + text))
-                        .findFirst());
+            .or(() ->
+                deployment.peerQueries().queryAll(request).entrySet().stream()
+                    .flatMap(node ->
+                        node.getValue().description().stream()
+                            .map(text -> "node " + node.getKey() + ": " + text))
+                    .findFirst());
     if (shortage.isPresent()) {
       throw ServiceError.diskFull(shortage.get()).exception();
     }

@@ -45,12 +45,11 @@ final class CelValues {
   /** Converts claims. Omits null values, which would equal the key of any event without one. */
   static Map<String, Object> ofClaims(Map<?, ?> claims) {
     Map<String, Object> converted = new HashMap<>();
-    claims.forEach(
-        (name, claim) -> {
-          if (claim != null) {
-            converted.put(name.toString(), ofClaim(claim));
-          }
-        });
+    claims.forEach((name, claim) -> {
+      if (claim != null) {
+        converted.put(name.toString(), ofClaim(claim));
+      }
+    });
     return converted;
   }
 

@@ -65,15 +65,14 @@ public final class FilterIndex<T> {
     indexed.getOrDefault(subscriber, Set.of()).stream()
         .map(Equality::path)
         .distinct()
-        .forEach(
-            path -> {
-              var reporters = reportersByField.computeIfAbsent(path, _ -> new LinkedHashSet<>());
-              if (filter.testsPresenceOf(path)) {
-                reporters.addLast(subscriber);
-              } else {
-                reporters.addFirst(subscriber);
-              }
-            });
+        .forEach(path -> {
+          var reporters = reportersByField.computeIfAbsent(path, _ -> new LinkedHashSet<>());
+          if (filter.testsPresenceOf(path)) {
+            reporters.addLast(subscriber);
+          } else {
+            reporters.addFirst(subscriber);
+          }
+        });
   }
 
   private long sizeAfterAdding(Set<Equality> clause) {
@@ -133,30 +132,26 @@ public final class FilterIndex<T> {
       EventContent event, int maxPerMissingField, BiConsumer<String, Collection<T>> onExcess) {
     Set<T> candidates = new LinkedHashSet<>(unindexed);
     Optional<Object> value = indexedValue(event);
-    subscribersByField.forEach(
-        (path, byValue) -> {
-          Optional<Object> variable = path.isInValue() ? value : event.attribute(path.variable());
-          if (variable.isEmpty()) {
-            // The indexed fields are too large together, but those of one filter may not be.
-            byValue.values().forEach(candidates::addAll);
-            return;
-          }
-          if (path.variable().equals(FieldPath.KEY)) {
-            event.undecodedKeyText().map(byValue::get).ifPresent(candidates::addAll);
-          }
-          Optional<Object> field = path.select(variable.get());
-          Set<T> reporters = field.isEmpty() ? reportersByField.get(path) : null;
-          if (reporters != null) {
-            reporters.stream().limit(maxPerMissingField).forEach(candidates::add);
-            if (reporters.size() > maxPerMissingField) {
-              onExcess.accept(path.text(), reporters);
-            }
-          }
-          field
-              .flatMap(RequiredEqualities::normalize)
-              .map(byValue::get)
-              .ifPresent(candidates::addAll);
-        });
+    subscribersByField.forEach((path, byValue) -> {
+      Optional<Object> variable = path.isInValue() ? value : event.attribute(path.variable());
+      if (variable.isEmpty()) {
+        // The indexed fields are too large together, but those of one filter may not be.
+        byValue.values().forEach(candidates::addAll);
+        return;
+      }
+      if (path.variable().equals(FieldPath.KEY)) {
+        event.undecodedKeyText().map(byValue::get).ifPresent(candidates::addAll);
+      }
+      Optional<Object> field = path.select(variable.get());
+      Set<T> reporters = field.isEmpty() ? reportersByField.get(path) : null;
+      if (reporters != null) {
+        reporters.stream().limit(maxPerMissingField).forEach(candidates::add);
+        if (reporters.size() > maxPerMissingField) {
+          onExcess.accept(path.text(), reporters);
+        }
+      }
+      field.flatMap(RequiredEqualities::normalize).map(byValue::get).ifPresent(candidates::addAll);
+    });
     return candidates;
   }
 

@@ -61,13 +61,12 @@ public final class RequiredEqualities {
     return clauses.stream()
         .filter(clause -> clause.stream().allMatch(equality -> equality.path().equals(KEY)))
         .min(Comparator.comparingInt(Set::size))
-        .map(
-            clause ->
-                clause.stream()
-                    .map(Equality::scalar)
-                    .filter(String.class::isInstance)
-                    .map(String.class::cast)
-                    .toList());
+        .map(clause ->
+            clause.stream()
+                .map(Equality::scalar)
+                .filter(String.class::isInstance)
+                .map(String.class::cast)
+                .toList());
   }
 
   /** Derives the condition from a checked expression and the value of {@code auth}. */

@@ -137,11 +137,10 @@ final class AvroCompatibility {
           writer.getEnumSymbols().stream()
               .filter(symbol -> !reader.hasEnumSymbol(symbol))
               .findFirst()
-              .ifPresent(
-                  symbol ->
-                      report(
-                          location,
-                          "the reader's enum has no default, and lacks the symbol " + symbol));
+              .ifPresent(symbol ->
+                  report(
+                      location,
+                      "the reader's enum has no default, and lacks the symbol " + symbol));
         }
       }
       case RECORD -> {

@@ -88,11 +88,10 @@ final class EcmaPattern {
       return compileForJava(source, budget);
     }
     Pattern pattern = Pattern.compile(translation.out.toString());
-    return new EcmaPattern(
-        (text, meter) -> {
-          meter.accept(size * (text.length() + 1L));
-          return pattern.matcher(text).find();
-        });
+    return new EcmaPattern((text, meter) -> {
+      meter.accept(size * (text.length() + 1L));
+      return pattern.matcher(text).find();
+    });
   }
 
   private static EcmaPattern compileForJava(String source, Budget budget) {

@@ -271,12 +271,11 @@ final class JsonSchemaCompiler {
         Dialect.builder(standard.getId())
             .specificationVersion(draft)
             .idKeyword(standard.getIdKeyword())
-            .unknownKeywordFactory(
-                (_, _) -> {
-                  requireIncomplete();
-                  budget.charge(1);
-                  return null;
-                });
+            .unknownKeywordFactory((_, _) -> {
+              requireIncomplete();
+              budget.charge(1);
+              return null;
+            });
     Stream.of(
             Subschema.APPLICATORS,
             Subschema.NAMED_APPLICATORS,

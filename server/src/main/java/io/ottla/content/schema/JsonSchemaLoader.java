@@ -42,11 +42,10 @@ final class JsonSchemaLoader extends SchemaLoader {
                 candidate -> iri.equals(candidate) || iri.endsWith("/" + relativePath(candidate)))
             .sorted()
             .max(Comparator.comparingInt(candidate -> relativePath(candidate).length()))
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "$ref names a document that is not among the schema's references: "
-                            + JsonSchemaCompiler.withoutBase(iri)));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "$ref names a document that is not among the schema's references: "
+                        + JsonSchemaCompiler.withoutBase(iri)));
     return () -> new ByteArrayInputStream(references.get(name).getBytes(UTF_8));
   }
 

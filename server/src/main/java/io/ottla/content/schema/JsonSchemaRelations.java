@@ -150,12 +150,11 @@ final class JsonSchemaRelations {
   private boolean differInRequiredProperty(Subschema first, Subschema second, int depth) {
     return Stream.concat(first.get("required").valueStream(), second.get("required").valueStream())
         .map(JsonNode::stringValue)
-        .anyMatch(
-            name ->
-                areDisjoint(
-                    propertySchemas(first, name).getFirst(),
-                    propertySchemas(second, name).getFirst(),
-                    depth));
+        .anyMatch(name ->
+            areDisjoint(
+                propertySchemas(first, name).getFirst(),
+                propertySchemas(second, name).getFirst(),
+                depth));
   }
 
   private List<Subschema> withConjuncts(Subschema schema) {

@@ -173,17 +173,16 @@ final class ProtobufOptions {
       Message message, String extensionFormat, String separator, Consumer<String> out) {
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              String name =
-                  field.isExtension()
-                      ? extensionFormat.formatted(field.getFullName())
-                      : field.getName();
-              List<?> items = value instanceof List<?> list ? list : List.of(value);
-              Stream<String> literals = items.stream().map(item -> literal(field, item));
-              (field.isMapField() ? literals.sorted() : literals)
-                  .forEach(literal -> out.accept(name + separator + literal));
-            });
+        .forEach((field, value) -> {
+          String name =
+              field.isExtension()
+                  ? extensionFormat.formatted(field.getFullName())
+                  : field.getName();
+          List<?> items = value instanceof List<?> list ? list : List.of(value);
+          Stream<String> literals = items.stream().map(item -> literal(field, item));
+          (field.isMapField() ? literals.sorted() : literals)
+              .forEach(literal -> out.accept(name + separator + literal));
+        });
   }
 
   /** Returns a value as in a .proto file. The output of {@link TextFormat} is not stable. */
@@ -255,12 +254,8 @@ final class ProtobufOptions {
 
   private static UninterpretedOption uninterpreted(List<OptionElement> path) {
     var option = UninterpretedOption.newBuilder().setAggregateValue(valueOf(path.getLast()));
-    path.forEach(
-        part ->
-            option
-                .addNameBuilder()
-                .setNamePart(part.getName())
-                .setIsExtension(part.isParenthesized()));
+    path.forEach(part ->
+        option.addNameBuilder().setNamePart(part.getName()).setIsExtension(part.isParenthesized()));
     return option.build();
   }
 

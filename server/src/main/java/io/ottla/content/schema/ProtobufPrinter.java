@@ -152,10 +152,8 @@ final class ProtobufPrinter {
       // The order selects the default value, and the name of a number that has aliases.
       proto
           .getValueList()
-          .forEach(
-              value ->
-                  printNumbered(
-                      value.getName(), value.getNumber(), options.print(value.getOptions())));
+          .forEach(value ->
+              printNumbered(value.getName(), value.getNumber(), options.print(value.getOptions())));
       close();
     }
     for (FieldDescriptor extension : sorted(extensions, FieldDescriptor::getName)) {

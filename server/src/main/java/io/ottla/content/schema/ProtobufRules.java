@@ -108,11 +108,10 @@ final class ProtobufRules {
     if (message.getOptions().getMapEntry()) {
       List<String> fields =
           message.getFields().stream()
-              .map(
-                  field ->
-                      field.isRepeated() || field.isRequired()
-                          ? ""
-                          : field.getName() + field.getNumber())
+              .map(field ->
+                  field.isRepeated() || field.isRequired()
+                      ? ""
+                      : field.getName() + field.getNumber())
               .toList();
       require(
           fields.equals(List.of("key1", "value2"))

@@ -213,9 +213,8 @@ final class ProtobufSchema extends AbstractSchema {
       path.addFirst(path.size());
     }
     var out = new ByteArrayOutputStream();
-    path.forEach(
-        number ->
-            ProtobufEncoder.writeVarint(out::write, CodedOutputStream.encodeZigZag32(number)));
+    path.forEach(number ->
+        ProtobufEncoder.writeVarint(out::write, CodedOutputStream.encodeZigZag32(number)));
     return ByteString.copyFrom(out.toByteArray());
   }
 

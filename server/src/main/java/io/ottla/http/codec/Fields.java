@@ -106,9 +106,8 @@ public final class Fields {
    */
   public static Fields ofUntyped(Map<String, ?> members, KnownFields knownFields) {
     Map<String, @Nullable Object> values = new LinkedHashMap<>();
-    members.forEach(
-        (name, value) ->
-            values.put(name, value instanceof String text ? new QueryText(text) : value));
+    members.forEach((name, value) ->
+        values.put(name, value instanceof String text ? new QueryText(text) : value));
     return new Fields(values, "").validate(knownFields);
   }
 
@@ -118,12 +117,11 @@ public final class Fields {
         throw knownFields.unknownField(path, name);
       }
     }
-    values.forEach(
-        (name, value) -> {
-          if (value == null) {
-            nullFields.add(name);
-          }
-        });
+    values.forEach((name, value) -> {
+      if (value == null) {
+        nullFields.add(name);
+      }
+    });
     values.keySet().removeAll(nullFields);
     return this;
   }

@@ -207,10 +207,8 @@ public final class ClusterRoutes {
     return (int)
         request
             .pathNumber(1, 9)
-            .orElseThrow(
-                () ->
-                    ServiceException.invalid(
-                        "id", "The broker \"id\" must be a positive integer."));
+            .orElseThrow(() ->
+                ServiceException.invalid("id", "The broker \"id\" must be a positive integer."));
   }
 
   private record BrokerStateJson(int id, String state) {}

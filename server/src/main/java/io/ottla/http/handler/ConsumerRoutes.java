@@ -173,8 +173,7 @@ public final class ConsumerRoutes {
   static long consumerId(Request request) {
     return request
         .pathNumber(0, 18)
-        .orElseThrow(
-            () ->
-                ServiceException.invalid("id", "The consumer \"id\" must be a positive integer."));
+        .orElseThrow(() ->
+            ServiceException.invalid("id", "The consumer \"id\" must be a positive integer."));
   }
 }

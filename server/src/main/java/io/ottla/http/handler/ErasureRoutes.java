@@ -69,10 +69,8 @@ public final class ErasureRoutes {
           status.remainingOffsets(),
           status.delays().entrySet().stream()
               .limit(MAX_DELAYS)
-              .map(
-                  delay ->
-                      new DelayJson(
-                          delay.getKey(), delay.getValue().name().toLowerCase(Locale.ROOT)))
+              .map(delay ->
+                  new DelayJson(delay.getKey(), delay.getValue().name().toLowerCase(Locale.ROOT)))
               .toList());
     }
   }

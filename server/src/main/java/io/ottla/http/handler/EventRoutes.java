@@ -64,9 +64,8 @@ public final class EventRoutes {
         new BodyHandler.Streaming(new PostEventLines(opener)),
         MediaType.CLOUD_EVENTS,
         new BodyHandler.Buffered(
-            new PostCloudEvents(
-                (permissions, events) ->
-                    services.produceEvents(permissions).produceAll(events).orThrow()),
+            new PostCloudEvents((permissions, events) ->
+                services.produceEvents(permissions).produceAll(events).orThrow()),
             BodyReader.MAX_BODY_BYTES),
         MediaType.BYTES,
         new BodyHandler.Buffered(new PostEventBytes(publisher), BodyReader.MAX_BODY_BYTES));

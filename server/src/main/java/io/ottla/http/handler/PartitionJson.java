@@ -43,28 +43,25 @@ record PartitionJson(
   PartitionJson withBlockingTransaction(
       String topic, List<TransactionDescription> openTransactions) {
     return openTransactions.stream()
-        .flatMap(
-            transaction ->
-                transaction.partitions().stream()
-                    .filter(
-                        blocked ->
-                            blocked.partition() == partition && blocked.topic().equals(topic))
-                    .map(blocked -> Map.entry(blocked.firstOffset(), transaction)))
+        .flatMap(transaction ->
+            transaction.partitions().stream()
+                .filter(
+                    blocked -> blocked.partition() == partition && blocked.topic().equals(topic))
+                .map(blocked -> Map.entry(blocked.firstOffset(), transaction)))
         .min(Map.Entry.comparingByKey())
         .map(Map.Entry::getValue)
         .map(open -> new BlockingTransactionJson(open.id().name(), open.startedAt()))
-        .map(
-            blocking ->
-                new PartitionJson(
-                    partition,
-                    leader,
-                    replicas,
-                    startOffset,
-                    endOffset,
-                    lastStableOffset,
-                    replicaDetails,
-                    Optional.of(blocking),
-                    unavailable))
+        .map(blocking ->
+            new PartitionJson(
+                partition,
+                leader,
+                replicas,
+                startOffset,
+                endOffset,
+                lastStableOffset,
+                replicaDetails,
+                Optional.of(blocking),
+                unavailable))
         .orElse(this);
   }
 

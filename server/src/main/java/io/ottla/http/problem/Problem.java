@@ -125,13 +125,12 @@ public record Problem(
     out.raw(",\"detail\":").string(detail);
     out.raw(",\"code\":").string(code);
     out.raw(retriable ? ",\"retriable\":true" : ",\"retriable\":false");
-    attributes.forEach(
-        (name, value) -> {
-          if (!name.equals(FORWARD_TO)) {
-            out.raw(',').string(name).raw(':');
-            out.value(value);
-          }
-        });
+    attributes.forEach((name, value) -> {
+      if (!name.equals(FORWARD_TO)) {
+        out.raw(',').string(name).raw(':');
+        out.value(value);
+      }
+    });
     mayBeAppended.ifPresent(outcome -> out.raw(",\"may_be_appended\":" + outcome));
     return out.raw('}');
   }

@@ -138,15 +138,14 @@ final class Upstream implements AutoCloseable {
         requestOf(
             head, new EntityTemplate(body.contentLength(), null, null, out -> copy(body, out)));
     isSending = true;
-    body.readAsync(
-        () -> {
-          try {
-            http.send(request);
-            isSending = false;
-          } catch (IOException e) {
-            LOG.debug("upstream node stopped accepting the request body", e);
-          }
-        });
+    body.readAsync(() -> {
+      try {
+        http.send(request);
+        isSending = false;
+      } catch (IOException e) {
+        LOG.debug("upstream node stopped accepting the request body", e);
+      }
+    });
     return new ForwardedResponse(http, request);
   }
 

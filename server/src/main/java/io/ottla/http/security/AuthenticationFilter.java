@@ -250,16 +250,15 @@ public final class AuthenticationFilter implements AutoCloseable {
   }
 
   private Duration revalidateSessions() {
-    sessions.forEach(
-        (client, session) -> {
-          if (!session.isValid().getAsBoolean()) {
-            LOG.info(
-                "closing connection because its credentials are no longer valid"
-                    + " or cannot be verified: caller={}",
-                session.principal().name());
-            client.disconnect();
-          }
-        });
+    sessions.forEach((client, session) -> {
+      if (!session.isValid().getAsBoolean()) {
+        LOG.info(
+            "closing connection because its credentials are no longer valid"
+                + " or cannot be verified: caller={}",
+            session.principal().name());
+        client.disconnect();
+      }
+    });
     return RecurringTask.repeatIf(!sessions.isEmpty());
   }
 

@@ -275,11 +275,10 @@ final class Dispatcher {
       case Reply.Streamed streamed ->
           memory
               .claimant()
-              .call(
-                  () -> {
-                    writeStream(streamed, exchange.writer);
-                    return null;
-                  });
+              .call(() -> {
+                writeStream(streamed, exchange.writer);
+                return null;
+              });
     }
   }
 

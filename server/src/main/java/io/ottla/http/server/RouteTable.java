@@ -127,10 +127,9 @@ public final class RouteTable {
   private static boolean resembles(Route route, List<String> path) {
     return route.segments().size() == path.size()
         && IntStream.range(0, path.size())
-            .allMatch(
-                i ->
-                    route.isParameter(i)
-                        || singular(route.segments().get(i)).equals(singular(path.get(i))));
+            .allMatch(i ->
+                route.isParameter(i)
+                    || singular(route.segments().get(i)).equals(singular(path.get(i))));
   }
 
   private static String singular(String segment) {

@@ -116,9 +116,8 @@ final class Routes {
         new CallerRoutes(auditLog, services.nodes().map(nodes -> nodes.members().id()).orElse(1))
             .routes());
     routes.addAll(health(services.readiness(), warnings).routes());
-    tokens.ifPresent(
-        tokenStore ->
-            routes.addAll(new TokenRoutes(tokenStore, services::validateGrants).routes()));
+    tokens.ifPresent(tokenStore ->
+        routes.addAll(new TokenRoutes(tokenStore, services::validateGrants).routes()));
     GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath(), consoleClient);
     routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
     routes.add(Route.of("GET", "/console/{file}", console).allowAnonymous().onAnyNode());

@@ -72,11 +72,10 @@ final class SafeModeRoutes {
               },
               maxBodyBytes);
       case BodyHandler.Streaming(var streaming) ->
-          new BodyHandler.Streaming(
-              (request, body) -> {
-                safeMode.checkOff();
-                return streaming.handle(request, body);
-              });
+          new BodyHandler.Streaming((request, body) -> {
+            safeMode.checkOff();
+            return streaming.handle(request, body);
+          });
     };
   }
 }

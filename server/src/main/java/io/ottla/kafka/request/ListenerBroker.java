@@ -43,12 +43,11 @@ public record ListenerBroker(ServingCluster cluster, int brokerId, int listener)
   public boolean isControllerRemote() {
     return cluster
         .kafkaEndpoints()
-        .filter(
-            endpoints -> {
-              OptionalInt controller = endpoints.controller();
-              return controller.isPresent()
-                  && !endpoints.runningLocalBrokers().contains(controller.getAsInt());
-            })
+        .filter(endpoints -> {
+          OptionalInt controller = endpoints.controller();
+          return controller.isPresent()
+              && !endpoints.runningLocalBrokers().contains(controller.getAsInt());
+        })
         .isPresent();
   }
 

@@ -121,17 +121,16 @@ public final class BrokerPorts implements AutoCloseable {
       BrokerKey key = new BrokerKey(cluster.id(), broker);
       ports
           .desiredPort(broker)
-          .ifPresent(
-              port -> {
-                desired.add(key);
-                OpenPort current = openPorts.get(key);
-                if (current != null && current.matches(port)) {
-                  registerIfAbsent(key, current);
-                } else {
-                  close(key);
-                  missing.add(broker);
-                }
-              });
+          .ifPresent(port -> {
+            desired.add(key);
+            OpenPort current = openPorts.get(key);
+            if (current != null && current.matches(port)) {
+              registerIfAbsent(key, current);
+            } else {
+              close(key);
+              missing.add(broker);
+            }
+          });
     }
     if (missing.isEmpty()) {
       ports.clearBindErrors();

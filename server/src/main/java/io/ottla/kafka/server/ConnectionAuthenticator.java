@@ -95,10 +95,8 @@ final class ConnectionAuthenticator {
     List<X509Certificate> chain = transport.peerCertificates();
     if (identity == null && !chain.isEmpty()) {
       Optional<Principal> principal = authenticators.authenticate(chain);
-      principal.ifPresent(
-          authenticated ->
-              setIdentity(
-                  authenticated, () -> authenticators.authenticate(chain).equals(principal)));
+      principal.ifPresent(authenticated ->
+          setIdentity(authenticated, () -> authenticators.authenticate(chain).equals(principal)));
     }
   }
 
@@ -222,12 +220,11 @@ final class ConnectionAuthenticator {
   private void updateIdentityFromSasl() {
     sasl.principal()
         .filter(_ -> !failed && !sasl.isInProgress())
-        .ifPresent(
-            principal ->
-                setIdentity(
-                    principal,
-                    () ->
-                        authenticators.isStillValid(principal)
-                            && !authenticators.mayBeRevoked(principal)));
+        .ifPresent(principal ->
+            setIdentity(
+                principal,
+                () ->
+                    authenticators.isStillValid(principal)
+                        && !authenticators.mayBeRevoked(principal)));
   }
 }

@@ -393,10 +393,9 @@ final class KafkaConnection implements EvictableClient {
       return ErrorResponses.forRequest(
               api.key(), header.version(), request.frame, permission.error())
           .<Response>map(Response.Ready::new)
-          .orElseGet(
-              () ->
-                  new Response.Close(
-                      "principal is not authorized for " + api.key().name, permission.error()));
+          .orElseGet(() ->
+              new Response.Close(
+                  "principal is not authorized for " + api.key().name, permission.error()));
     }
     Response saslResponse = request.audit.call(() -> authenticator.handleSasl(body));
     if (saslResponse != null) {

@@ -33,12 +33,11 @@ public final class ErrorResponses {
     if (request.budget().requestElements() > MAX_ELEMENTS) {
       return Optional.empty();
     }
-    return build(
-        () -> {
-          ByteBufferAccessor in = new ByteBufferAccessor(request.bytes().duplicate().rewind());
-          FrameHeader.of(request.bytes()).readClientId(key, in);
-          return responseTo(key, version, in, error);
-        });
+    return build(() -> {
+      ByteBufferAccessor in = new ByteBufferAccessor(request.bytes().duplicate().rewind());
+      FrameHeader.of(request.bytes()).readClientId(key, in);
+      return responseTo(key, version, in, error);
+    });
   }
 
   /** Like {@link #forRequest}, for one part of a large Produce request. */

@@ -111,11 +111,10 @@ public final class IoScheduler {
 
   private void run(IoTask task, Consumer<Throwable> onFailure) {
     try {
-      runTracked(
-          () -> {
-            task.run();
-            return null;
-          });
+      runTracked(() -> {
+        task.run();
+        return null;
+      });
     } catch (Throwable e) {
       onFailure.accept(e);
     }
@@ -162,11 +161,10 @@ public final class IoScheduler {
    */
   public void close() {
     executor.shutdown();
-    Uninterruptibles.await(
-        () -> {
-          while (!executor.awaitTermination(1, TimeUnit.DAYS)) {
-            // Keep waiting: a running task is never abandoned.
-          }
-        });
+    Uninterruptibles.await(() -> {
+      while (!executor.awaitTermination(1, TimeUnit.DAYS)) {
+        // Keep waiting: a running task is never abandoned.
+      }
+    });
   }
 }

@@ -49,11 +49,10 @@ public final class HeapLimit {
   public void enforce(Operation operation) throws IOException {
     var _ =
         ScopedValue.where(CURRENT, this)
-            .call(
-                () -> {
-                  operation.run();
-                  return true;
-                });
+            .call(() -> {
+              operation.run();
+              return true;
+            });
   }
 
   /** Returns whether the current thread has a limit, so that an estimate is worth computing. */

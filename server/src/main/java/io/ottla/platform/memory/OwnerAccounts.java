@@ -197,12 +197,11 @@ final class OwnerAccounts {
   void wakeThoseThatFit() {
     if (!waiters.isEmpty()) {
       synchronized (this) {
-        waiters.forEach(
-            (claimant, queue) -> {
-              if (heldBy(claimant) + queue.first().bytes() <= currentLimitOf(claimant)) {
-                LockSupport.unpark(queue.first().thread());
-              }
-            });
+        waiters.forEach((claimant, queue) -> {
+          if (heldBy(claimant) + queue.first().bytes() <= currentLimitOf(claimant)) {
+            LockSupport.unpark(queue.first().thread());
+          }
+        });
       }
     }
   }
@@ -284,13 +283,12 @@ final class OwnerAccounts {
   private List<Holder> evictableBy(Claimant claimant, long ownBytes) {
     boolean mayEvictOthers = !claimant.owner().equals(Claimant.UNAUTHENTICATED.owner());
     List<Holder> holders = new ArrayList<>();
-    accounts.forEach(
-        (owner, account) -> {
-          if (owner.equals(claimant.owner()) || (mayEvictOthers && account.bytes > ownBytes)) {
-            account.bytesByShare.forEach(
-                (share, bytes) -> holders.add(new Holder(share, bytes, account.bytes)));
-          }
-        });
+    accounts.forEach((owner, account) -> {
+      if (owner.equals(claimant.owner()) || (mayEvictOthers && account.bytes > ownBytes)) {
+        account.bytesByShare.forEach(
+            (share, bytes) -> holders.add(new Holder(share, bytes, account.bytes)));
+      }
+    });
     return holders;
   }
 

@@ -85,12 +85,11 @@ public record Checkpoint(
   /** Serializes the checkpoint without copying its state, which can be tens of megabytes. */
   public List<ByteBuffer> toBuffers() throws IOException {
     byte[] headerBytes =
-        BinaryWriter.encode(
-            out -> {
-              HEADER.write(new Header(MAGIC, VERSION, group, term, index, files.size()), out);
-              files.forEach(file -> FILE.write(file, out));
-              out.putInt(state.remaining());
-            });
+        BinaryWriter.encode(out -> {
+          HEADER.write(new Header(MAGIC, VERSION, group, term, index, files.size()), out);
+          files.forEach(file -> FILE.write(file, out));
+          out.putInt(state.remaining());
+        });
     CRC32C checksum = new CRC32C();
     checksum.update(headerBytes);
     checksum.update(state.duplicate());

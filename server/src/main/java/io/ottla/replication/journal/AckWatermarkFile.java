@@ -152,14 +152,13 @@ final class AckWatermarkFile {
   void write(Map<UUID, AckWatermark> watermarks) throws IOException {
     write(watermarks, nextSlot);
     nextSlot = (nextSlot + 1) % SYNCED_SLOT_COUNT;
-    runUnlessFailed(
-        () -> {
-          Objects.requireNonNull(file).force(); // Opened by the write above.
-          if (!directorySynced) {
-            disk.forceDirectory(path.getParent());
-            directorySynced = true;
-          }
-        });
+    runUnlessFailed(() -> {
+      Objects.requireNonNull(file).force(); // Opened by the write above.
+      if (!directorySynced) {
+        disk.forceDirectory(path.getParent());
+        directorySynced = true;
+      }
+    });
   }
 
   /**
@@ -176,12 +175,11 @@ final class AckWatermarkFile {
     if (bytes.length > slotBytes) {
       runUnlessFailed(() -> grow(watermarks));
     } else {
-      runUnlessFailed(
-          () -> {
-            DiskFile target = openIfClosed();
-            sequence++;
-            target.write(ByteBuffer.wrap(bytes), (long) slot * slotBytes);
-          });
+      runUnlessFailed(() -> {
+        DiskFile target = openIfClosed();
+        sequence++;
+        target.write(ByteBuffer.wrap(bytes), (long) slot * slotBytes);
+      });
     }
   }
 

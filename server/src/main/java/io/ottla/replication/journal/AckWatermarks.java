@@ -107,13 +107,12 @@ public final class AckWatermarks implements AutoCloseable {
    * are unchanged and already durable.
    */
   public void update(UUID group, UnaryOperator<AckWatermark> updater) throws IOException {
-    scheduler.call(
-        () -> {
-          Map<UUID, AckWatermark> updated = new HashMap<>(watermarks);
-          updated.put(group, updater.apply(updated.getOrDefault(group, AckWatermark.EMPTY)));
-          write(updated);
-          return null;
-        });
+    scheduler.call(() -> {
+      Map<UUID, AckWatermark> updated = new HashMap<>(watermarks);
+      updated.put(group, updater.apply(updated.getOrDefault(group, AckWatermark.EMPTY)));
+      write(updated);
+      return null;
+    });
   }
 
   /**
@@ -160,11 +159,10 @@ public final class AckWatermarks implements AutoCloseable {
 
   /** Updates the watermarks and blocks until they are durable. */
   public void flush(Updater updater) throws IOException {
-    scheduler.call(
-        () -> {
-          write(updater.apply(watermarks));
-          return null;
-        });
+    scheduler.call(() -> {
+      write(updater.apply(watermarks));
+      return null;
+    });
   }
 
   private void write(Map<UUID, AckWatermark> updated) throws IOException {

@@ -48,12 +48,11 @@ public final class Divisions {
             .map(division -> Thread.ofPlatform().name("ottla-close").start(() -> close(division)))
             .toList();
     for (Thread closer : closers) {
-      Uninterruptibles.await(
-          () -> {
-            while (!closer.join(WAKE_INTERVAL)) {
-              divisions.forEach(Divisions::wakeWriter);
-            }
-          });
+      Uninterruptibles.await(() -> {
+        while (!closer.join(WAKE_INTERVAL)) {
+          divisions.forEach(Divisions::wakeWriter);
+        }
+      });
     }
   }
 

@@ -24,14 +24,13 @@ final class RebuildThreads {
           Thread.ofPlatform()
               .daemon()
               .name("ottla-rebuild-" + brokerId + "-" + group)
-              .unstarted(
-                  () -> {
-                    try {
-                      rebuild.run();
-                    } finally {
-                      unregister(group);
-                    }
-                  });
+              .unstarted(() -> {
+                try {
+                  rebuild.run();
+                } finally {
+                  unregister(group);
+                }
+              });
       threadsByGroup.put(group, thread);
       try {
         thread.start();

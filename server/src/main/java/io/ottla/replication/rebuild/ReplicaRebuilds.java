@@ -479,10 +479,9 @@ public final class ReplicaRebuilds {
 
     private Requirement requirement() {
       return removedReplica
-          .map(
-              removed ->
-                  new Requirement(
-                      removed.journalEnd(), removed.mayHaveAckedMore() || cause == Cause.LOST_ACKS))
+          .map(removed ->
+              new Requirement(
+                  removed.journalEnd(), removed.mayHaveAckedMore() || cause == Cause.LOST_ACKS))
           .orElseGet(() -> new Requirement(host.journalEnd(spec.number()), false));
     }
 

@@ -77,11 +77,10 @@ final class TimeLimitedSource implements ReplicaSource {
   boolean open(SourceOpener opener) throws IOException {
     try {
       delegate =
-          callWithTimeout(
-              () -> {
-                Optional<ReplicaSource> source = opener.open();
-                return source.orElse(null);
-              });
+          callWithTimeout(() -> {
+            Optional<ReplicaSource> source = opener.open();
+            return source.orElse(null);
+          });
       return delegate != null;
     } finally {
       if (delegate == null) {
@@ -156,13 +155,12 @@ final class TimeLimitedSource implements ReplicaSource {
   @Override
   public void close() {
     Future<?> finalCall = lastCall;
-    executor.execute(
-        () -> {
-          ReplicaSource source = delegate == null ? lateOpenResult(finalCall) : delegate;
-          if (source != null) {
-            source.close();
-          }
-        });
+    executor.execute(() -> {
+      ReplicaSource source = delegate == null ? lateOpenResult(finalCall) : delegate;
+      if (source != null) {
+        source.close();
+      }
+    });
     executor.shutdown();
   }
 

@@ -89,9 +89,8 @@ final class RemoteReplicaSource implements ReplicaSource {
       Checkpoint checkpoint =
           Checkpoint.parse(spec.id(), bytes.array())
               .filter(RemoteReplicaSource::hasSafePaths)
-              .orElseThrow(
-                  () ->
-                      new IOException("received an invalid checkpoint for group " + spec.number()));
+              .orElseThrow(() ->
+                  new IOException("received an invalid checkpoint for group " + spec.number()));
       return Optional.of(new RemoteReplicaSource(client, brokerId, leaseId, checkpoint));
     } catch (IOException | RuntimeException e) {
       release(client, leaseId);
@@ -106,12 +105,11 @@ final class RemoteReplicaSource implements ReplicaSource {
   private static boolean hasSafePaths(Checkpoint checkpoint) {
     return checkpoint.files().stream()
         .map(PinnedFile::path)
-        .allMatch(
-            path ->
-                !path.isAbsolute()
-                    && path.getNameCount() > 1
-                    && path.normalize().equals(path)
-                    && !path.startsWith(Path.of("..")));
+        .allMatch(path ->
+            !path.isAbsolute()
+                && path.getNameCount() > 1
+                && path.normalize().equals(path)
+                && !path.startsWith(Path.of("..")));
   }
 
   @Override

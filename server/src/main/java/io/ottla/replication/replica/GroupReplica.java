@@ -153,12 +153,11 @@ public final class GroupReplica extends JournalledStateMachine {
    */
   public void restore(Optional<Checkpoint> checkpoint) throws IOException {
     state.restore(checkpoint.map(Checkpoint::stateBytes));
-    checkpoint.ifPresent(
-        restored -> {
-          TermIndex termIndex = TermIndex.valueOf(restored.term(), restored.index());
-          setLastAppliedTermIndex(termIndex);
-          latestSnapshot = new CheckpointSnapshot(termIndex);
-        });
+    checkpoint.ifPresent(restored -> {
+      TermIndex termIndex = TermIndex.valueOf(restored.term(), restored.index());
+      setLastAppliedTermIndex(termIndex);
+      latestSnapshot = new CheckpointSnapshot(termIndex);
+    });
   }
 
   @Override

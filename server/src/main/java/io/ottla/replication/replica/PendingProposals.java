@@ -50,12 +50,11 @@ public final class PendingProposals {
     }
     proposals
         .headMap(new EntryId(term, 0))
-        .forEach(
-            (entryId, older) -> {
-              if (entryId.index() >= index) {
-                older.reportOutcome(superseded(entryId));
-              }
-            });
+        .forEach((entryId, older) -> {
+          if (entryId.index() >= index) {
+            older.reportOutcome(superseded(entryId));
+          }
+        });
   }
 
   private static ProposalOutcome superseded(EntryId entryId) {

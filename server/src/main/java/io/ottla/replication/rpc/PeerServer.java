@@ -163,12 +163,11 @@ public final class PeerServer implements AutoCloseable {
    */
   public void unregisterAndDisconnect(String name) {
     unregister(name);
-    serviceBySocket.forEach(
-        (rawSocket, service) -> {
-          if (service.equals(name)) {
-            Sockets.closeQuietly(rawSocket);
-          }
-        });
+    serviceBySocket.forEach((rawSocket, service) -> {
+      if (service.equals(name)) {
+        Sockets.closeQuietly(rawSocket);
+      }
+    });
   }
 
   private void acceptLoop() {
@@ -260,11 +259,10 @@ public final class PeerServer implements AutoCloseable {
       PeerService service, Socket rawSocket, DataInputStream in, OutputStream out)
       throws IOException {
     FutureTask<Void> task =
-        new FutureTask<>(
-            () -> {
-              serveRequests(service, rawSocket, in, out);
-              return null;
-            });
+        new FutureTask<>(() -> {
+          serveRequests(service, rawSocket, in, out);
+          return null;
+        });
     Thread.ofPlatform().daemon().name("peer-handler").start(task);
     try {
       task.get();

@@ -250,9 +250,8 @@ public final class PeerTls {
         ? Optional.empty()
         : expiryWarning
             .describe(expiresAt(), now)
-            .or(
-                () ->
-                    Optional.of("this node's peer certificate is not valid yet: check the clock"));
+            .or(() ->
+                Optional.of("this node's peer certificate is not valid yet: check the clock"));
   }
 
   /** Returns what is wrong with the certificates, or soon will be. It names no files. */
@@ -266,11 +265,10 @@ public final class PeerTls {
     }
     long now = System.nanoTime();
     failures.values().removeIf(failure -> now - failure.nanoTime() > FAILURE_RETENTION.toNanos());
-    failures.forEach(
-        (peer, failure) ->
-            warnings.add(
-                "the TLS handshake with %s fails, so check both peer certificates: %s"
-                    .formatted(peer, failure.reason())));
+    failures.forEach((peer, failure) ->
+        warnings.add(
+            "the TLS handshake with %s fails, so check both peer certificates: %s"
+                .formatted(peer, failure.reason())));
     return warnings;
   }
 

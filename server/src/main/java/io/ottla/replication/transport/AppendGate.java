@@ -48,15 +48,14 @@ final class AppendGate {
       var _ =
           append
               .start()
-              .whenComplete(
-                  (result, failure) -> {
-                    leave();
-                    if (failure == null) {
-                      reply.complete(result);
-                    } else {
-                      reply.completeExceptionally(failure);
-                    }
-                  });
+              .whenComplete((result, failure) -> {
+                leave();
+                if (failure == null) {
+                  reply.complete(result);
+                } else {
+                  reply.completeExceptionally(failure);
+                }
+              });
     } catch (Throwable e) {
       leave();
       throw e;

@@ -436,9 +436,8 @@ public final class ClusterNetwork {
   Optional<Integer> healthyLeader(GroupSpec spec, int candidate, long term) {
     return spec.memberBrokerIds().stream()
         .filter(member -> member != candidate)
-        .filter(
-            member ->
-                connectedReplica(spec, member).filter(r -> isHealthyLeader(r, term)).isPresent())
+        .filter(member ->
+            connectedReplica(spec, member).filter(r -> isHealthyLeader(r, term)).isPresent())
         .findAny();
   }
 

@@ -123,9 +123,8 @@ public final class ElectionTimeouts {
     }
     boolean hasRepeated =
         counts.entrySet().stream()
-            .anyMatch(
-                now ->
-                    voteRequestCounts.getOrDefault(now.getKey(), Long.MAX_VALUE) < now.getValue());
+            .anyMatch(now ->
+                voteRequestCounts.getOrDefault(now.getKey(), Long.MAX_VALUE) < now.getValue());
     voteRequestCounts = counts;
     if (counts.isEmpty()) {
       backoffFactor = 1;

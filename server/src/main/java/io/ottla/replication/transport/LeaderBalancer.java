@@ -90,11 +90,10 @@ public final class LeaderBalancer {
     return spec.memberBrokerIds().stream()
         .filter(member -> member != replica.brokerId())
         .flatMap(member -> network.broker(member).stream())
-        .filter(
-            broker ->
-                isLowOnSpace
-                    || broker.brokenLinkCount() < brokenLinkCount
-                    || (broker.brokerId() == preferred && broker.brokenLinkCount() == 0))
+        .filter(broker ->
+            isLowOnSpace
+                || broker.brokenLinkCount() < brokenLinkCount
+                || (broker.brokerId() == preferred && broker.brokenLinkCount() == 0))
         .filter(broker -> canTakeOver(replica, leader, broker))
         .min(
             Comparator.comparingInt(BrokerLink::brokenLinkCount)

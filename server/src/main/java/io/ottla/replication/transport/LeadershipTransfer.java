@@ -103,11 +103,10 @@ public final class LeadershipTransfer {
           .ifPresent(candidates::add);
     }
     int group = replica.spec().number();
-    candidates.removeIf(
-        broker ->
-            broker.declinesLeadership()
-                || !broker.status(group).running()
-                || broker.status(group).isStalled());
+    candidates.removeIf(broker ->
+        broker.declinesLeadership()
+            || !broker.status(group).running()
+            || broker.status(group).isStalled());
     candidates.sort(
         Comparator.comparing((BrokerLink broker) -> !broker.isLowOnSpace())
             .thenComparingInt(broker -> -broker.brokenLinkCount())

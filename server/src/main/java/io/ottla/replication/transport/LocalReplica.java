@@ -60,14 +60,13 @@ public final class LocalReplica implements ReplicaLink {
       AppendEntriesRequestProto request, long leaderLastIndex) throws IOException {
     return replica
         .append(request)
-        .thenApply(
-            reply -> {
-              if (reply.getResult() == AppendResult.SUCCESS) {
-                replica.onLeaderContact(leaderLastIndex);
-                heartbeatRepeater.onReply(request, reply, leaderLastIndex);
-              }
-              return reply;
-            });
+        .thenApply(reply -> {
+          if (reply.getResult() == AppendResult.SUCCESS) {
+            replica.onLeaderContact(leaderLastIndex);
+            heartbeatRepeater.onReply(request, reply, leaderLastIndex);
+          }
+          return reply;
+        });
   }
 
   /**

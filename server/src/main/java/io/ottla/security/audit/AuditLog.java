@@ -188,16 +188,15 @@ public final class AuditLog {
     return entriesByOutcome.get(read.outcome()).stream()
         .filter(earlier -> lastChange == null || earlier.sequence() > lastChange.sequence())
         .map(SequencedEntry::entry)
-        .anyMatch(
-            earlier ->
-                earlier.operation() == read.operation()
-                    && earlier.cluster().equals(read.cluster())
-                    && earlier.resource().equals(read.resource())
-                    && earlier.fields().equals(read.fields())
-                    && earlier.caller().equals(read.caller())
-                    && earlier.credential().equals(read.credential())
-                    && earlier.remote().equals(read.remote())
-                    && earlier.time().plus(REPEATED_READ_WINDOW).isAfter(read.time()));
+        .anyMatch(earlier ->
+            earlier.operation() == read.operation()
+                && earlier.cluster().equals(read.cluster())
+                && earlier.resource().equals(read.resource())
+                && earlier.fields().equals(read.fields())
+                && earlier.caller().equals(read.caller())
+                && earlier.credential().equals(read.credential())
+                && earlier.remote().equals(read.remote())
+                && earlier.time().plus(REPEATED_READ_WINDOW).isAfter(read.time()));
   }
 
   /** Returns a page of the entries with the given outcomes, newest first. */

@@ -41,13 +41,12 @@ public final class QuotaTracker {
         ? Optional.empty()
         : Optional.of(
             Bucket.builder()
-                .addLimit(
-                    limit ->
-                        limit
-                            .capacity(perSecond.getAsLong())
-                            .refillGreedy(
-                                Math.min(perSecond.getAsLong(), MAX_REFILL_PER_SECOND),
-                                Duration.ofSeconds(1)))
+                .addLimit(limit ->
+                    limit
+                        .capacity(perSecond.getAsLong())
+                        .refillGreedy(
+                            Math.min(perSecond.getAsLong(), MAX_REFILL_PER_SECOND),
+                            Duration.ofSeconds(1)))
                 .withCustomTimePrecision(timeMeter)
                 .build());
   }

@@ -204,11 +204,10 @@ public record Permissions(
   public boolean allowsTransactionalId(String cluster, String id) {
     return roleAllows(Action.PRODUCE)
         || grants.stream()
-            .anyMatch(
-                grant ->
-                    grant.action() == Action.PRODUCE
-                        && grant.cluster().matches(cluster)
-                        && grant.group().matches(id));
+            .anyMatch(grant ->
+                grant.action() == Action.PRODUCE
+                    && grant.cluster().matches(cluster)
+                    && grant.group().matches(id));
   }
 
   /** Returns whether objects of the given owner may be used: by that owner, and by operators. */
@@ -224,10 +223,9 @@ public record Permissions(
     return roleAllows(Action.OPERATE)
         || grants.stream()
             .filter(grant -> !grant.group().equals(NamePattern.ANY))
-            .anyMatch(
-                grant ->
-                    grant.covers(
-                        Action.CONSUME, Optional.of(cluster), Optional.empty(), Optional.of(name)));
+            .anyMatch(grant ->
+                grant.covers(
+                    Action.CONSUME, Optional.of(cluster), Optional.empty(), Optional.of(name)));
   }
 
   private boolean roleAllows(Action action) {
@@ -260,10 +258,9 @@ public record Permissions(
       return Arrays.stream(values())
           .filter(role -> role.text().equals(name))
           .findAny()
-          .orElseThrow(
-              () ->
-                  new IllegalArgumentException(
-                      "a role must be admin or operator, not \"" + name + "\""));
+          .orElseThrow(() ->
+              new IllegalArgumentException(
+                  "a role must be admin or operator, not \"" + name + "\""));
     }
 
     boolean allows(Action action) {

@@ -55,10 +55,9 @@ public final class TlsIdentity implements AutoCloseable {
         new WatchedFiles(List.of(files.certificate(), files.key()), this::loadKey, listener));
     files
         .clientAuthorities()
-        .ifPresent(
-            file ->
-                watchedFiles.add(
-                    new WatchedFiles(List.of(file), () -> loadAuthorities(file), listener)));
+        .ifPresent(file ->
+            watchedFiles.add(
+                new WatchedFiles(List.of(file), () -> loadAuthorities(file), listener)));
   }
 
   /**

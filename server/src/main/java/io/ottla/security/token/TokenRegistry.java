@@ -242,13 +242,12 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
     }
     return match
         .filter(token -> !token.isExpired(clock.instant()))
-        .map(
-            token ->
-                new ScramUser(
-                    toPrincipal(token),
-                    token.scramVerifiers().stream()
-                        .filter(verifier -> verifier.mechanism() == mechanism)
-                        .findAny()));
+        .map(token ->
+            new ScramUser(
+                toPrincipal(token),
+                token.scramVerifiers().stream()
+                    .filter(verifier -> verifier.mechanism() == mechanism)
+                    .findAny()));
   }
 
   private Optional<Token> findByName(String name) {

@@ -185,20 +185,18 @@ public final class Tokens {
   public Token revoke(String nameOrId) throws IOException {
     var audit = AuditedOperation.begin(OperationType.TOKEN_REVOKE, nameOrId);
     List<Token> revoked = new ArrayList<>();
-    update(
-        current -> {
-          Token match =
-              current.stream()
-                  .filter(token -> token.name().equals(nameOrId))
-                  .findAny()
-                  .or(() -> current.stream().filter(token -> token.id().equals(nameOrId)).findAny())
-                  .orElseThrow(
-                      () ->
-                          new ServiceException(
-                              ErrorCode.TOKEN_NOT_FOUND, "token " + nameOrId + " does not exist"));
-          revoked.add(match);
-          return current.stream().filter(token -> !token.id().equals(match.id())).toList();
-        });
+    update(current -> {
+      Token match =
+          current.stream()
+              .filter(token -> token.name().equals(nameOrId))
+              .findAny()
+              .or(() -> current.stream().filter(token -> token.id().equals(nameOrId)).findAny())
+              .orElseThrow(() ->
+                  new ServiceException(
+                      ErrorCode.TOKEN_NOT_FOUND, "token " + nameOrId + " does not exist"));
+      revoked.add(match);
+      return current.stream().filter(token -> !token.id().equals(match.id())).toList();
+    });
     Token token = revoked.getLast();
     audit.as(OperationType.TOKEN_REVOKE, token.name()).with("id", token.id()).succeed();
     return token;

@@ -274,23 +274,22 @@ final class ConfigurationValidator {
   /** Checks that the named filters compile, and that the configured grants refer only to them. */
   private static void checkFilters(Configuration configuration, List<String> errors) {
     Map<String, String> filters = configuration.find(Settings.FILTERS).orElse(Map.of());
-    filters.forEach(
-        (name, text) -> {
-          if (!Grant.isFilterName(name)) {
-            errors.add(
-                configuration.errorMessage(
-                    Settings.FILTERS,
-                    "has a name that is not 1 to 64 letters, digits, _ and -: " + name));
-          } else {
-            try {
-              Filter.compileForGrant(text);
-            } catch (ServiceException e) {
-              errors.add(
-                  configuration.errorMessage(
-                      Settings.FILTERS, "entry " + name + ": " + e.getMessage()));
-            }
-          }
-        });
+    filters.forEach((name, text) -> {
+      if (!Grant.isFilterName(name)) {
+        errors.add(
+            configuration.errorMessage(
+                Settings.FILTERS,
+                "has a name that is not 1 to 64 letters, digits, _ and -: " + name));
+      } else {
+        try {
+          Filter.compileForGrant(text);
+        } catch (ServiceException e) {
+          errors.add(
+              configuration.errorMessage(
+                  Settings.FILTERS, "entry " + name + ": " + e.getMessage()));
+        }
+      }
+    });
     checkFilterNames(configuration, filters.keySet(), errors);
     configuration.identityProviders().stream()
         .skip(1)
@@ -304,11 +303,10 @@ final class ConfigurationValidator {
           .flatMap(permissions -> permissions.filterNames().stream())
           .filter(name -> !filters.contains(name))
           .distinct()
-          .forEach(
-              name ->
-                  errors.add(
-                      configuration.errorMessage(
-                          setting, "uses filter " + name + ", which is not in filters")));
+          .forEach(name ->
+              errors.add(
+                  configuration.errorMessage(
+                      setting, "uses filter " + name + ", which is not in filters")));
     }
   }
 

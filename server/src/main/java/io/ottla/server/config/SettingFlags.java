@@ -42,10 +42,9 @@ public final class SettingFlags {
    */
   public static CommandLine commandLine(Object command) {
     return new CommandLine(command)
-        .setParameterExceptionHandler(
-            (e, _) ->
-                new InvalidConfigurationException(List.of(errorMessage(e)))
-                    .report(e.getCommandLine().getErr()));
+        .setParameterExceptionHandler((e, _) ->
+            new InvalidConfigurationException(List.of(errorMessage(e)))
+                .report(e.getCommandLine().getErr()));
   }
 
   private static String errorMessage(ParameterException e) {

@@ -62,24 +62,23 @@ final class SettingVariables {
     Settings.all().forEach(setting -> settingsByVariable.put(setting.variable(), setting));
     Map<Setting<?>, RawSettingValue> values = new LinkedHashMap<>();
     new TreeMap<>(environment)
-        .forEach(
-            (name, value) -> {
-              if (!name.startsWith(Setting.VARIABLE_PREFIX)
-                  || NON_SETTING_VARIABLES.contains(name)
-                  || value.isEmpty()
-                  || SERVICE_LINK.matcher(name + "=" + value).matches()) {
-                return;
-              }
-              Setting<?> setting = settingsByVariable.get(name);
-              if (setting == null) {
-                errors.add(
-                    "unknown environment variable "
-                        + name
-                        + NameSuggester.hint(name, settingsByVariable.keySet()));
-              } else {
-                values.put(setting, RawSettingValue.of(name, split(setting, value)));
-              }
-            });
+        .forEach((name, value) -> {
+          if (!name.startsWith(Setting.VARIABLE_PREFIX)
+              || NON_SETTING_VARIABLES.contains(name)
+              || value.isEmpty()
+              || SERVICE_LINK.matcher(name + "=" + value).matches()) {
+            return;
+          }
+          Setting<?> setting = settingsByVariable.get(name);
+          if (setting == null) {
+            errors.add(
+                "unknown environment variable "
+                    + name
+                    + NameSuggester.hint(name, settingsByVariable.keySet()));
+          } else {
+            values.put(setting, RawSettingValue.of(name, split(setting, value)));
+          }
+        });
     return values;
   }
 

@@ -390,11 +390,10 @@ public final class ValueType<T> {
     require(RATE_LIMITS.containsAll(numbers.keySet()), numbers);
     List<OptionalLong> values =
         RATE_LIMITS.stream()
-            .map(
-                name ->
-                    numbers.containsKey(name)
-                        ? OptionalLong.of(numbers.get(name))
-                        : OptionalLong.empty())
+            .map(name ->
+                numbers.containsKey(name)
+                    ? OptionalLong.of(numbers.get(name))
+                    : OptionalLong.empty())
             .toList();
     return new RateLimits(values.get(0), values.get(1), values.get(2), values.get(3));
   }
@@ -431,9 +430,8 @@ public final class ValueType<T> {
         },
         values ->
             values.entrySet().stream()
-                .map(
-                    entry ->
-                        entry.getKey() + "=" + element.formatter.apply(entry.getValue()).getFirst())
+                .map(entry ->
+                    entry.getKey() + "=" + element.formatter.apply(entry.getValue()).getFirst())
                 .toList());
   }
 

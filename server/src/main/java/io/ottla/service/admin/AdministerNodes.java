@@ -48,39 +48,36 @@ public final class AdministerNodes {
     return deployment
         .nodes()
         .map(AdministerNodes::describe)
-        .orElseGet(
-            () ->
-                new NodeList(
-                    List.of(
-                        new NodeDescription(
-                            1,
-                            localUrl,
-                            Build.CURRENT.version(),
-                            "up",
-                            true,
-                            true,
-                            true,
-                            true,
-                            false,
-                            "",
-                            localBrokers(),
-                            Optional.empty())),
-                    List.of(),
-                    List.of()));
+        .orElseGet(() ->
+            new NodeList(
+                List.of(
+                    new NodeDescription(
+                        1,
+                        localUrl,
+                        Build.CURRENT.version(),
+                        "up",
+                        true,
+                        true,
+                        true,
+                        true,
+                        false,
+                        "",
+                        localBrokers(),
+                        Optional.empty())),
+                List.of(),
+                List.of()));
   }
 
   private List<HostedBroker> localBrokers() {
     return deployment.onlineClusters().stream()
-        .flatMap(
-            cluster ->
-                cluster.brokers().stream()
-                    .map(
-                        broker ->
-                            new HostedBroker(
-                                cluster.name(),
-                                broker.id(),
-                                broker.sizeBytes(),
-                                cluster.locator().isInSync(broker))))
+        .flatMap(cluster ->
+            cluster.brokers().stream()
+                .map(broker ->
+                    new HostedBroker(
+                        cluster.name(),
+                        broker.id(),
+                        broker.sizeBytes(),
+                        cluster.locator().isInSync(broker))))
         .toList();
   }
 
@@ -95,9 +92,8 @@ public final class AdministerNodes {
       List<HostedBroker> brokers =
           view.brokers().stream()
               .filter(name -> !name.isVoter() && topology.hostOf(name) == node.id())
-              .map(
-                  name ->
-                      describeBroker(view, name, status.broker(name, topology.assignment(name))))
+              .map(name ->
+                  describeBroker(view, name, status.broker(name, topology.assignment(name))))
               .toList();
       descriptions.add(
           new NodeDescription(
@@ -206,19 +202,18 @@ public final class AdministerNodes {
     var audit =
         AuditedOperation.begin(OperationType.NODE_REPLACE, Integer.toString(id))
             .with("peer", peerAddress);
-    return audit.call(
-        () -> {
-          Nodes nodes = requireNode(id, "replace");
-          if (nodes.members().addressOf(id).isPresent()) {
-            throw new ServiceException(
-                ErrorCode.NODE_IN_USE,
-                "node " + id + " is still reachable and cannot be replaced: stop it first");
-          }
-          return commit(
-              nodes,
-              () -> nodes.controllerClient().replaceNode(id, peerAddress),
-              ErrorCode.NOT_ENOUGH_NODES);
-        });
+    return audit.call(() -> {
+      Nodes nodes = requireNode(id, "replace");
+      if (nodes.members().addressOf(id).isPresent()) {
+        throw new ServiceException(
+            ErrorCode.NODE_IN_USE,
+            "node " + id + " is still reachable and cannot be replaced: stop it first");
+      }
+      return commit(
+          nodes,
+          () -> nodes.controllerClient().replaceNode(id, peerAddress),
+          ErrorCode.NOT_ENOUGH_NODES);
+    });
   }
 
   /**
@@ -287,11 +282,10 @@ public final class AdministerNodes {
     return deployment
         .nodes()
         .filter(nodes -> nodes.members().ids().contains(id))
-        .orElseThrow(
-            () ->
-                new ServiceException(
-                    ErrorCode.NODE_NOT_FOUND,
-                    "this deployment has no node %d to %s".formatted(id, verb)));
+        .orElseThrow(() ->
+            new ServiceException(
+                ErrorCode.NODE_NOT_FOUND,
+                "this deployment has no node %d to %s".formatted(id, verb)));
   }
 
   private interface NodeChange {

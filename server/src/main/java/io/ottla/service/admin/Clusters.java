@@ -65,17 +65,16 @@ public final class Clusters {
   public Cluster create(NewCluster request, OptionalInt originalNumber) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_CREATE, request.name()).in(request.name());
-    return audit.call(
-        () -> {
-          ClusterSpec spec = specOf(request, originalNumber);
-          audit
-              .with("num_brokers", spec.brokers())
-              .with("log_directory", spec.logDirectory())
-              .with("partitions", spec.partitions())
-              .with("retention_hours", spec.retentionHours())
-              .with("kafka_port", request.kafkaPort());
-          return deployment.createCluster(spec);
-        });
+    return audit.call(() -> {
+      ClusterSpec spec = specOf(request, originalNumber);
+      audit
+          .with("num_brokers", spec.brokers())
+          .with("log_directory", spec.logDirectory())
+          .with("partitions", spec.partitions())
+          .with("retention_hours", spec.retentionHours())
+          .with("kafka_port", request.kafkaPort());
+      return deployment.createCluster(spec);
+    });
   }
 
   /** Rejects a cluster that could not be created at present, and creates nothing. */
@@ -120,12 +119,11 @@ public final class Clusters {
         AuditedOperation.begin(OperationType.CLUSTER_ALTER, cluster)
             .in(cluster)
             .with("kafka_port", kafkaPort);
-    return audit.call(
-        () -> {
-          Cluster altered = deployment.alterCluster(cluster, kafkaPort);
-          altered.locator().awaitPorts();
-          return ClusterDescriptions.of(altered);
-        });
+    return audit.call(() -> {
+      Cluster altered = deployment.alterCluster(cluster, kafkaPort);
+      altered.locator().awaitPorts();
+      return ClusterDescriptions.of(altered);
+    });
   }
 
   /**
@@ -140,12 +138,11 @@ public final class Clusters {
             .in(cluster)
             .with("num_brokers", brokers)
             .with("allow_shorter_id_window", allowsShorterIdWindow);
-    return audit.call(
-        () -> {
-          Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
-          SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment);
-          return ClusterDescriptions.of(resolved);
-        });
+    return audit.call(() -> {
+      Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
+      SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment);
+      return ClusterDescriptions.of(resolved);
+    });
   }
 
   /**
@@ -155,18 +152,17 @@ public final class Clusters {
    */
   public void delete(String name, boolean isForced) {
     var audit = AuditedOperation.begin(OperationType.CLUSTER_DELETE, name).in(name);
-    audit.run(
-        () -> {
-          Optional<Cluster> online =
-              ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name))).toOptional();
-          if (online.isEmpty()) {
-            deployment.deleteCluster(name);
-            return;
-          }
-          QueueLosses losses = QueueLosses.ofClusterDeletion(online.get());
-          losses.check(isForced);
-          losses.logClusterDeletion(() -> deployment.deleteCluster(name));
-        });
+    audit.run(() -> {
+      Optional<Cluster> online =
+          ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name))).toOptional();
+      if (online.isEmpty()) {
+        deployment.deleteCluster(name);
+        return;
+      }
+      QueueLosses losses = QueueLosses.ofClusterDeletion(online.get());
+      losses.check(isForced);
+      losses.logClusterDeletion(() -> deployment.deleteCluster(name));
+    });
   }
 
   /** Deletes an offline cluster that is selected by its log directory. */

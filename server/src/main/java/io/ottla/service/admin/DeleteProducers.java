@@ -28,13 +28,12 @@ public final class DeleteProducers {
         AuditedOperation.begin(OperationType.PRODUCER_DELETE, owner.id())
             .in(cluster)
             .with("idle_ms", minIdle.toMillis());
-    return audit.call(
-        () -> {
-          Cluster found = deployment.resolveCluster(cluster);
-          audit.in(found.name());
-          int deleted = found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle);
-          audit.with("deleted", deleted);
-          return deleted;
-        });
+    return audit.call(() -> {
+      Cluster found = deployment.resolveCluster(cluster);
+      audit.in(found.name());
+      int deleted = found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle);
+      audit.with("deleted", deleted);
+      return deleted;
+    });
   }
 }

@@ -47,20 +47,17 @@ public final class DescribeTopics {
     record Entry(Cluster cluster, Topic topic) {}
     Stream<Entry> entries =
         clusters.stream()
-            .flatMap(
-                cluster ->
-                    TopicDescriptions.authorizedTopics(cluster, authorization)
-                        .map(topic -> new Entry(cluster, topic)));
+            .flatMap(cluster ->
+                TopicDescriptions.authorizedTopics(cluster, authorization)
+                    .map(topic -> new Entry(cluster, topic)));
     Map<Cluster, Function<Topic, TopicDescription>> describers = new HashMap<>();
     return page.select(
             entries, entry -> PageRequest.keyOf(entry.cluster.name(), entry.topic.name()))
-        .map(
-            entry ->
-                describers
-                    .computeIfAbsent(
-                        entry.cluster,
-                        cluster -> TopicDescriptions.describer(cluster, authorization))
-                    .apply(entry.topic));
+        .map(entry ->
+            describers
+                .computeIfAbsent(
+                    entry.cluster, cluster -> TopicDescriptions.describer(cluster, authorization))
+                .apply(entry.topic));
   }
 
   /** Like {@link #list}, but describes all topics. */

@@ -125,9 +125,8 @@ public final class Erasures {
     Map<Integer, PartSequence> lastParts = Outboxes.of(cluster).lastParts();
     List<EpochEndOffset> partitions = EndOffsets.withEpochs(cluster, topic);
     SortedMap<Integer, End> outboxEnds = new TreeMap<>();
-    lastParts.forEach(
-        (group, last) ->
-            outboxEnds.put(group, new End(last.index() + 1, Math.toIntExact(last.term()))));
+    lastParts.forEach((group, last) ->
+        outboxEnds.put(group, new End(last.index() + 1, Math.toIntExact(last.term()))));
     return new ErasureBound(
         partitions.stream().map(end -> new End(end.endOffset(), end.epoch())).toList(), outboxEnds);
   }
@@ -175,12 +174,11 @@ public final class Erasures {
         .filter(erasure -> erasure.id().toString().equals(id))
         .findAny()
         .map(erasure -> statusOf(cluster, erasure))
-        .orElseThrow(
-            () ->
-                new ServiceException(
-                    ErrorCode.ERASURE_NOT_FOUND,
-                    "topic %s has no erasure %s: it may have expired after its completion"
-                        .formatted(topic.name(), ServiceError.abbreviate(id))));
+        .orElseThrow(() ->
+            new ServiceException(
+                ErrorCode.ERASURE_NOT_FOUND,
+                "topic %s has no erasure %s: it may have expired after its completion"
+                    .formatted(topic.name(), ServiceError.abbreviate(id))));
   }
 
   /** Returns the erasures of all topics that have had this topic's name, newest first. Blocks. */

@@ -49,14 +49,13 @@ public final class GrantRules {
     return views.stream()
         .flatMap(view -> view.queue(name).stream())
         .findFirst()
-        .map(
-            queue ->
-                "%s names a queue, but a grant names a topic. The queue's workers need %s"
-                    .formatted(
-                        grant,
-                        queue.topics().stream()
-                            .map(topic -> "consume:" + topic + "@" + name)
-                            .collect(joining(" and "))));
+        .map(queue ->
+            "%s names a queue, but a grant names a topic. The queue's workers need %s"
+                .formatted(
+                    grant,
+                    queue.topics().stream()
+                        .map(topic -> "consume:" + topic + "@" + name)
+                        .collect(joining(" and "))));
   }
 
   private static ServiceException invalid(String detail) {

@@ -147,17 +147,16 @@ public final class RecoverCells {
   private CellReport describe(String cluster, LostCell cell) {
     List<GroupReport> groups = new ArrayList<>();
     cell.survivors()
-        .forEach(
-            (group, survivor) ->
-                groups.add(
-                    new GroupReport(
-                        group,
-                        survivor.broker(),
-                        survivor.journalEnd().writtenAt(),
-                        survivor
-                            .journalEnd()
-                            .sinceLeaderContactMs()
-                            .map(deployment.clock().instant()::minusMillis))));
+        .forEach((group, survivor) ->
+            groups.add(
+                new GroupReport(
+                    group,
+                    survivor.broker(),
+                    survivor.journalEnd().writtenAt(),
+                    survivor
+                        .journalEnd()
+                        .sinceLeaderContactMs()
+                        .map(deployment.clock().instant()::minusMillis))));
     return new CellReport(
         cluster,
         cell.brokers(),

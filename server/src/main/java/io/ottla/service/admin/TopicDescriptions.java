@@ -62,14 +62,13 @@ final class TopicDescriptions {
   private static Map<RemoteReplica, LogInfo> remoteLogInfosOf(
       Topic topic, Map<Integer, List<ReplicaLogInfo>> logInfosByNode) {
     Map<RemoteReplica, LogInfo> logInfos = new HashMap<>();
-    logInfosByNode.forEach(
-        (node, replicas) -> {
-          for (ReplicaLogInfo replica : replicas) {
-            if (replica.topicId().equals(topic.id())) {
-              logInfos.put(new RemoteReplica(node, replica.partition()), replica.logInfo());
-            }
-          }
-        });
+    logInfosByNode.forEach((node, replicas) -> {
+      for (ReplicaLogInfo replica : replicas) {
+        if (replica.topicId().equals(topic.id())) {
+          logInfos.put(new RemoteReplica(node, replica.partition()), replica.logInfo());
+        }
+      }
+    });
     return logInfos;
   }
 
@@ -111,12 +110,10 @@ final class TopicDescriptions {
           broker
               .stateMachine(group.number())
               .flatMap(stateMachine -> stateMachine.reader().logInfo(topic.id(), partition))
-              .or(
-                  () ->
-                      Optional.ofNullable(
-                          remoteLogInfos.get(
-                              new RemoteReplica(
-                                  cluster.locator().nodeOf(broker.id()), partition))));
+              .or(() ->
+                  Optional.ofNullable(
+                      remoteLogInfos.get(
+                          new RemoteReplica(cluster.locator().nodeOf(broker.id()), partition))));
       if (logInfo.isEmpty()) {
         continue;
       }

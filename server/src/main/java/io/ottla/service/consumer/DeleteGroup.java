@@ -29,21 +29,20 @@ public final class DeleteGroup {
    */
   public void delete(Optional<String> cluster, String name) {
     var audit = AuditedOperation.begin(OperationType.GROUP_DELETE, name).in(cluster);
-    audit.run(
-        () -> {
-          ServingCluster resolved = resolver.cluster(cluster);
-          audit.in(resolved.name());
-          try {
-            delete(resolved, name);
-          } catch (ServiceException e) {
-            if (e.code() != ErrorCode.GROUP_ACTIVE) {
-              throw e;
-            }
-            // A client that has waited out the session timeout need not also wait for the timer.
-            coordinators.expireSessions(resolved, name);
-            delete(resolved, name);
-          }
-        });
+    audit.run(() -> {
+      ServingCluster resolved = resolver.cluster(cluster);
+      audit.in(resolved.name());
+      try {
+        delete(resolved, name);
+      } catch (ServiceException e) {
+        if (e.code() != ErrorCode.GROUP_ACTIVE) {
+          throw e;
+        }
+        // A client that has waited out the session timeout need not also wait for the timer.
+        coordinators.expireSessions(resolved, name);
+        delete(resolved, name);
+      }
+    });
   }
 
   private void delete(ServingCluster cluster, String name) {

@@ -134,29 +134,27 @@ public final class DescribeConsumerGroups {
     Map<PollResult.NamedPartition, FailedEvent> failures = failures(cluster, group);
     List<OwnedPartition> partitions =
         progress.stream()
-            .map(
-                row -> {
-                  var name = new PollResult.NamedPartition(row.topic(), row.partition());
-                  return new OwnedPartition(
-                      row,
-                      owners.getOrDefault(name, OptionalLong.empty()),
-                      Optional.ofNullable(failures.get(name)));
-                })
+            .map(row -> {
+              var name = new PollResult.NamedPartition(row.topic(), row.partition());
+              return new OwnedPartition(
+                  row,
+                  owners.getOrDefault(name, OptionalLong.empty()),
+                  Optional.ofNullable(failures.get(name)));
+            })
             .toList();
     ClockReading now = cluster.clock().now();
     return new GroupDescription(
         summary(cluster, group),
         group.header().map(GroupHeader::protocol).orElse(GroupHeader.OTTLA),
         group.members().values().stream()
-            .map(
-                member ->
-                    describeMember(
-                        resolver
-                            .authorization()
-                            .withAuthorizedTopics(cluster.name(), group.name(), member),
-                        now.toWallMs(
-                            lastSeenMs.getOrDefault(
-                                new MemberKey(group.name(), member.id()), member.sinceMs()))))
+            .map(member ->
+                describeMember(
+                    resolver
+                        .authorization()
+                        .withAuthorizedTopics(cluster.name(), group.name(), member),
+                    now.toWallMs(
+                        lastSeenMs.getOrDefault(
+                            new MemberKey(group.name(), member.id()), member.sinceMs()))))
             .toList(),
         partitions,
         GroupCoordinators.dataGroupOf(group.name(), cluster.coordinatorCount()) - 1);
@@ -217,15 +215,14 @@ public final class DescribeConsumerGroups {
       member
           .owned()
           .keySet()
-          .forEach(
-              partition -> {
-                Optional<Topic> topic = cluster.view().topic(partition.topicId());
-                if (topic.isPresent()) {
-                  owners.put(
-                      new PollResult.NamedPartition(topic.get().name(), partition.partition()),
-                      consumerId(member));
-                }
-              });
+          .forEach(partition -> {
+            Optional<Topic> topic = cluster.view().topic(partition.topicId());
+            if (topic.isPresent()) {
+              owners.put(
+                  new PollResult.NamedPartition(topic.get().name(), partition.partition()),
+                  consumerId(member));
+            }
+          });
     }
     return owners;
   }

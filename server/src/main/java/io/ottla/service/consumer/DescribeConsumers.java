@@ -93,14 +93,13 @@ public final class DescribeConsumers {
         coordinators.crossCoordinatorRequests().lastSeenMs(cluster, dataGroup, members.keySet());
     ClockReading now = cluster.clock().now();
     List<MemberActivity> activities = new ArrayList<>();
-    members.forEach(
-        (key, member) ->
-            activities.add(
-                new MemberActivity(
-                    cluster.name(),
-                    key,
-                    member,
-                    now.toWallMs(lastSeenTimes.getOrDefault(key, member.sinceMs())))));
+    members.forEach((key, member) ->
+        activities.add(
+            new MemberActivity(
+                cluster.name(),
+                key,
+                member,
+                now.toWallMs(lastSeenTimes.getOrDefault(key, member.sinceMs())))));
     return activities;
   }
 
@@ -117,10 +116,8 @@ public final class DescribeConsumers {
         member.active(),
         activity.lastSeenMs(),
         member.subscription().topics().stream()
-            .filter(
-                topic ->
-                    authorization.allowsTopicInGroup(
-                        activity.cluster(), topic, activity.key().group()))
+            .filter(topic ->
+                authorization.allowsTopicInGroup(activity.cluster(), topic, activity.key().group()))
             .toList(),
         member.owned().size(),
         ownerOf(member));

@@ -67,23 +67,19 @@ public final class GroupLags {
     Map<UUID, Long> byTopic = new HashMap<>();
     group
         .offsets()
-        .forEach(
-            (partition, commit) -> {
-              if (commit.offset() >= 0) {
-                byTopic.merge(partition.topicId(), lag(partition, commit.offset()), this::sum);
-              }
-            });
+        .forEach((partition, commit) -> {
+          if (commit.offset() >= 0) {
+            byTopic.merge(partition.topicId(), lag(partition, commit.offset()), this::sum);
+          }
+        });
     group
         .header()
         .ifPresent(header -> addLagWithoutCommit(byTopic, group, header.topics().values()));
     Map<String, OptionalLong> byName = new TreeMap<>();
-    byTopic.forEach(
-        (topicId, lag) ->
-            consumedTopic(group, topicId)
-                .ifPresent(
-                    name ->
-                        byName.put(
-                            name, lag == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(lag))));
+    byTopic.forEach((topicId, lag) ->
+        consumedTopic(group, topicId)
+            .ifPresent(name ->
+                byName.put(name, lag == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(lag))));
     return byName;
   }
 

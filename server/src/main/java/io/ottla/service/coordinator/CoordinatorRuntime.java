@@ -292,23 +292,22 @@ public final class CoordinatorRuntime {
   public Optional<GroupPositions> readPositions(
       String name, Function<Group, Set<TopicPartition>> partitionSelector) {
     Optional<Group> applied = groups().map(groups -> groups.group(name).orElse(Group.empty(name)));
-    return applied.map(
-        group -> {
-          Map<TopicPartition, Long> memberPositions;
-          synchronized (lock) {
-            memberPositions =
-                activeCoordinator == null
-                    ? Map.of()
-                    : activeCoordinator.coordinators.http().positions(name);
-          }
-          Map<TopicPartition, OptionalLong> positions = new TreeMap<>();
-          for (TopicPartition partition : partitionSelector.apply(group)) {
-            Long position = memberPositions.get(partition);
-            positions.put(
-                partition, position == null ? OptionalLong.empty() : OptionalLong.of(position));
-          }
-          return new GroupPositions(group, positions);
-        });
+    return applied.map(group -> {
+      Map<TopicPartition, Long> memberPositions;
+      synchronized (lock) {
+        memberPositions =
+            activeCoordinator == null
+                ? Map.of()
+                : activeCoordinator.coordinators.http().positions(name);
+      }
+      Map<TopicPartition, OptionalLong> positions = new TreeMap<>();
+      for (TopicPartition partition : partitionSelector.apply(group)) {
+        Long position = memberPositions.get(partition);
+        positions.put(
+            partition, position == null ? OptionalLong.empty() : OptionalLong.of(position));
+      }
+      return new GroupPositions(group, positions);
+    });
   }
 
   /**

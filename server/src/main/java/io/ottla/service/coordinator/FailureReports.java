@@ -156,12 +156,11 @@ public final class FailureReports {
    */
   void removeEnded(Function<String, Optional<Group>> groups) {
     snapshot()
-        .forEach(
-            (key, report) -> {
-              if (groups.apply(key.group).filter(group -> isCurrent(report, group)).isEmpty()) {
-                remove(key, report);
-              }
-            });
+        .forEach((key, report) -> {
+          if (groups.apply(key.group).filter(group -> isCurrent(report, group)).isEmpty()) {
+            remove(key, report);
+          }
+        });
   }
 
   private synchronized Map<Key, Report> snapshot() {

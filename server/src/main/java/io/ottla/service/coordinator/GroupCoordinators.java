@@ -197,28 +197,22 @@ public final class GroupCoordinators implements AutoCloseable {
     }
     try {
       Optional<RemovedMembers> removed =
-          runtime.tryDecideNow(
-              context ->
-                  context
-                      .http()
-                      .tick(
-                          context.topics(),
-                          context.nowMs(),
-                          runtime.isUnderPressure(),
-                          context.ageMs()));
-      removed
-          .map(RemovedMembers::members)
-          .orElse(List.of())
-          .forEach(member -> deleteConsumer(cluster, member));
-      runtime.tryDecideNow(
-          context ->
+          runtime.tryDecideNow(context ->
               context
-                  .coordinators()
+                  .http()
                   .tick(
                       context.topics(),
                       context.nowMs(),
                       runtime.isUnderPressure(),
                       context.ageMs()));
+      removed
+          .map(RemovedMembers::members)
+          .orElse(List.of())
+          .forEach(member -> deleteConsumer(cluster, member));
+      runtime.tryDecideNow(context ->
+          context
+              .coordinators()
+              .tick(context.topics(), context.nowMs(), runtime.isUnderPressure(), context.ageMs()));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to expire consumer sessions: cluster={}", cluster.name(), e);
     }

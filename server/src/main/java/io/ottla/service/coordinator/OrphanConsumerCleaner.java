@@ -51,13 +51,12 @@ final class OrphanConsumerCleaner {
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, consumer.group());
     return dataGroup
             .localLeader()
-            .filter(
-                leader ->
-                    leader
-                        .groups()
-                        .group(consumer.group())
-                        .flatMap(group -> group.member(Long.toString(consumer.id())))
-                        .isEmpty())
+            .filter(leader ->
+                leader
+                    .groups()
+                    .group(consumer.group())
+                    .flatMap(group -> group.member(Long.toString(consumer.id())))
+                    .isEmpty())
             .isPresent()
         && dataGroup.confirmLeadership();
   }

@@ -136,11 +136,10 @@ final class BatchCollector {
     return local
         .reader()
         .offsets(id.topicId(), id.partition())
-        .<PartitionRead>map(
-            offsets ->
-                offsets.isValidPosition(offset)
-                    ? new PartitionRead.Batches(EMPTY_BUFFER, offsets)
-                    : new PartitionRead.OutOfRange(offsets))
+        .<PartitionRead>map(offsets ->
+            offsets.isValidPosition(offset)
+                ? new PartitionRead.Batches(EMPTY_BUFFER, offsets)
+                : new PartitionRead.OutOfRange(offsets))
         .orElseGet(PartitionRead.NoSuchPartition::new);
   }
 

@@ -180,10 +180,9 @@ public final class FindOffsets {
         Optional.empty(),
         state.partition(id.topicId(), id.partition()).stream()
             .flatMap(replica -> replica.lastWrites().stream())
-            .map(
-                lastWrite ->
-                    new ActiveProducer(
-                        lastWrite, transactionStartOffset(state, id, lastWrite.producerId())))
+            .map(lastWrite ->
+                new ActiveProducer(
+                    lastWrite, transactionStartOffset(state, id, lastWrite.producerId())))
             .toList());
   }
 

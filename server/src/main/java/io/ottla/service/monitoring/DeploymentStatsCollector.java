@@ -69,10 +69,9 @@ public final class DeploymentStatsCollector {
     return deployment.onlineClusters().stream()
         .findAny()
         .map(Cluster::segmentCacheStats)
-        .map(
-            stats ->
-                new CacheStats(
-                    stats.sizeBytes(), stats.hits(), stats.misses(), stats.downloadedBytes()));
+        .map(stats ->
+            new CacheStats(
+                stats.sizeBytes(), stats.hits(), stats.misses(), stats.downloadedBytes()));
   }
 
   /** Returns the nodes of the deployment, or empty for a single-node deployment. */
@@ -182,9 +181,8 @@ public final class DeploymentStatsCollector {
     for (Group group : NamedGroups.listLocal(cluster)) {
       groupLags
           .lagByTopic(group)
-          .forEach(
-              (topic, events) ->
-                  events.ifPresent(count -> lags.add(lag(cluster, group, topic, count))));
+          .forEach((topic, events) ->
+              events.ifPresent(count -> lags.add(lag(cluster, group, topic, count))));
     }
     return lags;
   }
@@ -206,13 +204,12 @@ public final class DeploymentStatsCollector {
     }
     return cluster.view().topics().stream()
         .sorted(Comparator.comparingLong(Topic::createdAtMs).thenComparing(Topic::name))
-        .map(
-            topic ->
-                new TopicStats(
-                    topic.id(),
-                    topic.name(),
-                    topic.partitions(),
-                    diskBytes.getOrDefault(topic.id(), 0L)))
+        .map(topic ->
+            new TopicStats(
+                topic.id(),
+                topic.name(),
+                topic.partitions(),
+                diskBytes.getOrDefault(topic.id(), 0L)))
         .toList();
   }
 }

@@ -135,9 +135,8 @@ public final class DescribeHistory {
     return new History<>(
         snapshot.untilMs(),
         snapshot.intervals().stream()
-            .map(
-                interval ->
-                    interval.flatMap(sample -> sample.activityOf(cluster.id())).flatMap(metric))
+            .map(interval ->
+                interval.flatMap(sample -> sample.activityOf(cluster.id())).flatMap(metric))
             .toList());
   }
 }

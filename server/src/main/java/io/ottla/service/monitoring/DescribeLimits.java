@@ -120,10 +120,9 @@ public final class DescribeLimits {
     List<StateUsage.Holder> holders =
         usage.largestHolders().stream()
             .filter(holder -> !holder.name().isEmpty())
-            .map(
-                holder ->
-                    new StateUsage.Holder(
-                        names.getOrDefault(holder.name(), holder.name()), holder.used()))
+            .map(holder ->
+                new StateUsage.Holder(
+                    names.getOrDefault(holder.name(), holder.name()), holder.used()))
             .toList();
     return new StateUsage(usage.kind(), usage.used(), usage.limit(), holders);
   }

@@ -160,10 +160,9 @@ public final class DescribeProblems {
     return report.privilegedProblems().stream()
         .filter(problem -> problem.kind() == ProblemKind.NODE_NOT_READY)
         .findAny()
-        .map(
-            problem ->
-                HealthProblem.of(
-                    problem.kind(), problem.resource(), "Node %s is not ready.".formatted(node)));
+        .map(problem ->
+            HealthProblem.of(
+                problem.kind(), problem.resource(), "Node %s is not ready.".formatted(node)));
   }
 
   /** The bucket also has the backups of clusters that no longer exist. */
@@ -245,12 +244,10 @@ public final class DescribeProblems {
     reports.stream()
         .flatMap(report -> report.groups().stream())
         .filter(delay -> delay.cluster().equals(cluster.name()))
-        .filter(
-            delay ->
-                authorization.allowsTopicInGroup(delay.cluster(), delay.topic(), delay.group()))
-        .forEach(
-            delay ->
-                byGroup.merge(delay.group(), delay, BinaryOperator.minBy(GroupDelay.BY_URGENCY)));
+        .filter(delay ->
+            authorization.allowsTopicInGroup(delay.cluster(), delay.topic(), delay.group()))
+        .forEach(delay ->
+            byGroup.merge(delay.group(), delay, BinaryOperator.minBy(GroupDelay.BY_URGENCY)));
     List<HealthProblem> problems = new ArrayList<>();
     for (GroupDelay delay : byGroup.values()) {
       problems.add(
@@ -276,15 +273,13 @@ public final class DescribeProblems {
     try {
       return schedules.describe(selected).stream()
           .filter(status -> status.error().isPresent())
-          .map(
-              status ->
-                  HealthProblem.of(
-                          ProblemKind.SCHEDULE_FAILING,
-                          resourceOf(status.ref()),
-                          "Schedule \"%s\" cannot publish."
-                              .formatted(status.ref().schedule().name()))
-                      .withSince(status.dueSince())
-                      .withCommandOnResource("schedule describe"))
+          .map(status ->
+              HealthProblem.of(
+                      ProblemKind.SCHEDULE_FAILING,
+                      resourceOf(status.ref()),
+                      "Schedule \"%s\" cannot publish.".formatted(status.ref().schedule().name()))
+                  .withSince(status.dueSince())
+                  .withCommandOnResource("schedule describe"))
           .toList();
     } catch (ServiceException e) {
       return List.of(HealthProblem.notChecked(cluster.name(), "schedules"));
@@ -304,11 +299,9 @@ public final class DescribeProblems {
         incomingRequests.onAllNodes(
             visible.stream().map(IncomingWebhook::id).toList(), /* maxRejections= */ 1);
     return visible.stream()
-        .flatMap(
-            webhook ->
-                problemOf(
-                    cluster, webhook, requests.getOrDefault(webhook.id(), RequestSummary.EMPTY))
-                    .stream())
+        .flatMap(webhook ->
+            problemOf(cluster, webhook, requests.getOrDefault(webhook.id(), RequestSummary.EMPTY))
+                .stream())
         .map(problem -> problem.withCommandOnResource("incoming-webhook describe"))
         .toList();
   }

@@ -330,15 +330,14 @@ public final class NodeChecks {
     return cluster
         .view()
         .topic(failure.partition().topicId())
-        .map(
-            topic ->
-                new GroupDelay(
-                    cluster.name(),
-                    group.name(),
-                    topic.name(),
-                    ProblemKind.GROUP_BLOCKED,
-                    predicate,
-                    since));
+        .map(topic ->
+            new GroupDelay(
+                cluster.name(),
+                group.name(),
+                topic.name(),
+                ProblemKind.GROUP_BLOCKED,
+                predicate,
+                since));
   }
 
   /** Decides whether a group's uncommitted events in a topic are a problem. */
@@ -350,15 +349,14 @@ public final class NodeChecks {
       return timeLagSampler
           .oldestEventTime(cluster, group.name(), topic)
           .filter(oldest -> oldest.plus(MAX_GROUP_LAG).isBefore(wallTime))
-          .map(
-              oldest ->
-                  new GroupDelay(
-                      cluster.name(),
-                      group.name(),
-                      topic,
-                      ProblemKind.GROUP_LAGGING,
-                      "is lagging by " + events,
-                      oldest));
+          .map(oldest ->
+              new GroupDelay(
+                  cluster.name(),
+                  group.name(),
+                  topic,
+                  ProblemKind.GROUP_LAGGING,
+                  "is lagging by " + events,
+                  oldest));
     }
     long idleMs = group.idleMs(now.guardedMs());
     return idleMs == 0 || idleMs >= ABANDONED_AFTER.toMillis()

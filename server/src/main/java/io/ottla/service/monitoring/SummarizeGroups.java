@@ -81,12 +81,11 @@ public final class SummarizeGroups {
     return group -> {
       Set<String> topics = lags.topicsOf(group);
       boolean isPartial =
-          topics.removeIf(
-              topic ->
-                  !topicFilter.orElse(topic).equals(topic)
-                      || !resolver
-                          .authorization()
-                          .allowsTopicInGroup(cluster.name(), topic, group.name()));
+          topics.removeIf(topic ->
+              !topicFilter.orElse(topic).equals(topic)
+                  || !resolver
+                      .authorization()
+                      .allowsTopicInGroup(cluster.name(), topic, group.name()));
       Map<String, OptionalLong> byTopic = lags.lagByTopic(group);
       byTopic.keySet().retainAll(topics);
       return new GroupSummary(
@@ -115,11 +114,10 @@ public final class SummarizeGroups {
       ServingCluster cluster, Group group, Map<String, OptionalLong> lags) {
     List<OptionalLong> ages =
         lags.entrySet().stream()
-            .map(
-                lag ->
-                    lag.getValue().equals(OptionalLong.of(0))
-                        ? OptionalLong.of(0)
-                        : timeLagSampler.lagMs(cluster, group.name(), lag.getKey()))
+            .map(lag ->
+                lag.getValue().equals(OptionalLong.of(0))
+                    ? OptionalLong.of(0)
+                    : timeLagSampler.lagMs(cluster, group.name(), lag.getKey()))
             .toList();
     return ages.contains(OptionalLong.empty())
         ? OptionalLong.empty()

@@ -74,11 +74,8 @@ public final class SummarizeTopics {
     for (Group group : NamedGroups.listWithCommittedConsumers(cluster)) {
       Map<String, OptionalLong> lags = groupLags.lagByTopic(group);
       lags.keySet()
-          .removeIf(
-              topic ->
-                  !resolver
-                      .authorization()
-                      .allowsTopicInGroup(cluster.name(), topic, group.name()));
+          .removeIf(topic ->
+              !resolver.authorization().allowsTopicInGroup(cluster.name(), topic, group.name()));
       Map<String, Long> maxLags = group.hasActiveMembers() ? activeLags : idleLags;
       lags.forEach(
           (topic, lag) -> lag.ifPresent(events -> maxLags.merge(topic, events, Math::max)));

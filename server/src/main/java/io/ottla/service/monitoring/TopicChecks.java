@@ -63,12 +63,11 @@ final class TopicChecks {
     Instant latestStart = now.minus(MAX_TRANSACTION_AGE);
     return open.stream()
         .filter(transaction -> transaction.startedAt().isBefore(latestStart))
-        .flatMap(
-            transaction ->
-                transaction.partitions().stream()
-                    .map(BlockedPartition::topic)
-                    .distinct()
-                    .map(topic -> openTransaction(cluster, topic, transaction.startedAt())))
+        .flatMap(transaction ->
+            transaction.partitions().stream()
+                .map(BlockedPartition::topic)
+                .distinct()
+                .map(topic -> openTransaction(cluster, topic, transaction.startedAt())))
         .toList();
   }
 

@@ -125,9 +125,8 @@ public final class AppendBatches {
                 || cluster.view().mayHaveWrittenToDeletedTopic(producerId, batch.topic().name()))
             && dataGroupOf(cluster, batch)
                 .localLeader()
-                .filter(
-                    leader ->
-                        leader.hasKafkaProducer(batch.topic().id(), batch.partition(), producerId))
+                .filter(leader ->
+                    leader.hasKafkaProducer(batch.topic().id(), batch.partition(), producerId))
                 .isEmpty();
     return mayContinue ? Optional.of(BatchSequence.of(header)) : Optional.empty();
   }

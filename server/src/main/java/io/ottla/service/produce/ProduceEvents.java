@@ -139,18 +139,17 @@ public final class ProduceEvents {
    * that do not read per-event results. The request may have no events.
    */
   public ServiceResult<ProduceResult> produceAll(ProduceRequest request) {
-    return ServiceResult.of(
-        () -> {
-          if (request.events().isEmpty()) {
-            TopicRef topicRef = resolver.topic(request.cluster(), request.topic());
-            return new ProduceResult(topicRef.cluster().name(), request.topic(), List.of());
-          }
-          ProduceResult result = validateAndAppend(request);
-          if (!result.allCommitted()) {
-            throw result.error().orElseThrow().possiblyAppended().exception();
-          }
-          return result;
-        });
+    return ServiceResult.of(() -> {
+      if (request.events().isEmpty()) {
+        TopicRef topicRef = resolver.topic(request.cluster(), request.topic());
+        return new ProduceResult(topicRef.cluster().name(), request.topic(), List.of());
+      }
+      ProduceResult result = validateAndAppend(request);
+      if (!result.allCommitted()) {
+        throw result.error().orElseThrow().possiblyAppended().exception();
+      }
+      return result;
+    });
   }
 
   private ProduceResult append(TopicRef topicRef, ProduceRequest request, long deadlineNanos) {

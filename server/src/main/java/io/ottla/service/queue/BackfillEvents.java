@@ -35,12 +35,11 @@ public final class BackfillEvents {
   /** Backfills as far as one request may search. Safe to repeat. */
   public static Backfilled run(ServedQueue queue) {
     var audit = queue.beginAudit(OperationType.QUEUE_BACKFILL);
-    return audit.call(
-        () -> {
-          Backfilled result = new BackfillEvents().backfillAll(queue.awaitReady());
-          audit.with("count", result.count());
-          return result;
-        });
+    return audit.call(() -> {
+      Backfilled result = new BackfillEvents().backfillAll(queue.awaitReady());
+      audit.with("count", result.count());
+      return result;
+    });
   }
 
   private Backfilled backfillAll(ServedQueue queue) {

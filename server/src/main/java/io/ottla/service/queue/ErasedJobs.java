@@ -82,9 +82,8 @@ public final class ErasedJobs {
    * @throws ServiceException a retriable error, after which some jobs may be left
    */
   public CancelErasedResult cancel() {
-    visitAll(
-        (partition, offsets, _) ->
-            cancelled = cancelled.plus(partition.cancelErased(new CancelErased(offsets))));
+    visitAll((partition, offsets, _) ->
+        cancelled = cancelled.plus(partition.cancelErased(new CancelErased(offsets))));
     return cancelled;
   }
 

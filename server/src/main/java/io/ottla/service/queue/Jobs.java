@@ -352,14 +352,13 @@ public final class Jobs {
 
   private JobChanges cancelUnreadable(Position job) {
     return beginAudit(OperationType.JOB_CANCEL, List.of(job))
-        .call(
-            () -> {
-              Change change = changeOne(job, new ChangeJob(job.offset(), QueueState.NEVER, -1));
-              if (change != Change.CHANGED) {
-                throw change == Change.GONE ? notFound() : notWaiting(change);
-              }
-              return changesOf(List.of(job), 0, List.of());
-            });
+        .call(() -> {
+          Change change = changeOne(job, new ChangeJob(job.offset(), QueueState.NEVER, -1));
+          if (change != Change.CHANGED) {
+            throw change == Change.GONE ? notFound() : notWaiting(change);
+          }
+          return changesOf(List.of(job), 0, List.of());
+        });
   }
 
   private static List<Position> positionsOf(Selection selection) {

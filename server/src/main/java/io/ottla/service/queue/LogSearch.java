@@ -97,14 +97,13 @@ public final class LogSearch {
       long firstOffset = sinceMs > 0 ? offsetForSince(reader, id) : offsets.logStartOffset();
       long from = Math.max(fromOffset, firstOffset);
       long end = Math.min(endOffset, offsets.lastStableOffset());
-      return DecompressionBusyException.retry(
-          () -> {
-            try {
-              return scan(reader, partition, from, end, condition);
-            } finally {
-              throttle.release();
-            }
-          });
+      return DecompressionBusyException.retry(() -> {
+        try {
+          return scan(reader, partition, from, end, condition);
+        } finally {
+          throttle.release();
+        }
+      });
     } catch (DecompressionBusyException e) {
       throw RecordCollector.toError(e).exception();
     } catch (LeaderCallException e) {

@@ -118,17 +118,16 @@ public final class MatchingJobs {
     }
     var audit = action.describe(queue.beginAudit(action.operation()));
     audit.with("jobs", selector.describe());
-    return audit.call(
-        () -> {
-          try {
-            return change.toResult(forEachPartition(queue, from, change::applyIn));
-          } finally {
-            audit.with("count", change.count);
-            if (action.operation() == OperationType.DEAD_LETTER_DISCARD) {
-              QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", change.count);
-            }
-          }
-        });
+    return audit.call(() -> {
+      try {
+        return change.toResult(forEachPartition(queue, from, change::applyIn));
+      } finally {
+        audit.with("count", change.count);
+        if (action.operation() == OperationType.DEAD_LETTER_DISCARD) {
+          QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", change.count);
+        }
+      }
+    });
   }
 
   private interface PartitionStep {

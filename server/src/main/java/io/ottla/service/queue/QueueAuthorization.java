@@ -129,10 +129,9 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
     var consumer = new AuthorizationContext(context.permissions(), Action.CONSUME);
     return allowsWebhook(name, Optional.empty())
         && topics.stream()
-            .allMatch(
-                topic ->
-                    allowsWebhook(name, Optional.of(topic))
-                        && consumer.allowsTopic(cluster.name(), topic));
+            .allMatch(topic ->
+                allowsWebhook(name, Optional.of(topic))
+                    && consumer.allowsTopic(cluster.name(), topic));
   }
 
   private boolean allowsWebhook(String name, Optional<String> topic) {

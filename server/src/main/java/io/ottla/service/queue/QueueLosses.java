@@ -231,14 +231,12 @@ public final class QueueLosses {
 
   private List<Count> countAll() {
     List<Count> counts = new ArrayList<>();
-    partitionsByEndOffset.forEach(
-        (endOffset, partitions) -> {
-          var batch = new QueryBatch(partitions);
-          var query = new QueueQuery.CountJobsBelow(endOffset);
-          partitions.forEach(
-              each ->
-                  counts.add(new Count(each, ServiceResult.of(() -> batch.query(each, query)))));
-        });
+    partitionsByEndOffset.forEach((endOffset, partitions) -> {
+      var batch = new QueryBatch(partitions);
+      var query = new QueueQuery.CountJobsBelow(endOffset);
+      partitions.forEach(
+          each -> counts.add(new Count(each, ServiceResult.of(() -> batch.query(each, query)))));
+    });
     return counts;
   }
 

@@ -25,10 +25,9 @@ public record UnreadableJobs(
     long count = ranges.stream().mapToLong(UnreadableJobs::count).sum();
     return ranges.stream()
         .limit(MAX_DESCRIBED)
-        .map(
-            range ->
-                "offsets %s to %s of %s-%s"
-                    .formatted(range.firstOffset, range.lastOffset, range.topic, range.partition))
+        .map(range ->
+            "offsets %s to %s of %s-%s"
+                .formatted(range.firstOffset, range.lastOffset, range.topic, range.partition))
         .collect(
             Collectors.joining(
                 ", ",

@@ -126,14 +126,13 @@ final class WaitingWorkers {
       }
     }
     List<WorkerPool.Target> targets = new ArrayList<>();
-    keysByGroup.forEach(
-        (number, keys) -> {
-          DataGroup group = queue.cluster().dataGroup(number);
-          var subscription =
-              new Subscription(
-                  keys, ServedQueue.rulesOf(queue.queue()), queue.queue().settings().isScanned());
-          targets.add(new WorkerPool.Target(group.dispatcher(), group.lender(), subscription));
-        });
+    keysByGroup.forEach((number, keys) -> {
+      DataGroup group = queue.cluster().dataGroup(number);
+      var subscription =
+          new Subscription(
+              keys, ServedQueue.rulesOf(queue.queue()), queue.queue().settings().isScanned());
+      targets.add(new WorkerPool.Target(group.dispatcher(), group.lender(), subscription));
+    });
     return new WorkerPool(targets, unchangedCheck(queue));
   }
 

@@ -117,13 +117,12 @@ public record ResourceChange(
     return Stream.concat(newValues.keySet().stream(), oldValues.keySet().stream())
         .distinct()
         .filter(field -> !Objects.equals(oldValues.get(field), newValues.get(field)))
-        .map(
-            field ->
-                new FieldChange(
-                    field,
-                    display(field, oldValues),
-                    display(field, newValues),
-                    losingData.contains(field)))
+        .map(field ->
+            new FieldChange(
+                field,
+                display(field, oldValues),
+                display(field, newValues),
+                losingData.contains(field)))
         .toList();
   }
 

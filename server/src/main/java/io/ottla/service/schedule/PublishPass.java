@@ -119,11 +119,10 @@ final class PublishPass {
     List<CompletableFuture<?>> threads = new ArrayList<>();
     due.stream()
         .collect(groupingBy(event -> event.destination().group()))
-        .forEach(
-            (group, events) ->
-                threads.add(
-                    CompletableFuture.runAsync(
-                        () -> publish(view, group, events), Thread::startVirtualThread)));
+        .forEach((group, events) ->
+            threads.add(
+                CompletableFuture.runAsync(
+                    () -> publish(view, group, events), Thread::startVirtualThread)));
     threads.forEach(CompletableFuture::join);
     if (!deletedIds.isEmpty()) {
       var forget = new TransactionCommand.ForgetSchedules(deletedIds.stream().sorted().toList());
@@ -219,26 +218,22 @@ final class PublishPass {
             DataEntryCodec.encode(List.of(append, OfTransaction.of(report))));
     List<Advance> advances =
         batch.stream()
-            .map(
-                each ->
-                    new Advance(
-                        each.occurrence().scheduleId(),
-                        each.watermarkMs(),
-                        each.occurrence().timeMs()))
+            .map(each ->
+                new Advance(
+                    each.occurrence().scheduleId(), each.watermarkMs(), each.occurrence().timeMs()))
             .toList();
     var commit = new TransactionCommand.CommitScheduled(epoch, advances, part);
     return coordinator
         .accumulator()
         .submit(List.of(OfTransaction.of(commit)))
-        .thenAccept(
-            result -> {
-              if (!result.equals(COMMITTED)) {
-                fail(result.toString());
-                return;
-              }
-              long bytes = events.stream().mapToLong(Event::sizeBytes).sum();
-              produce.metrics().traffic().add(topic.id(), events.size(), bytes);
-            });
+        .thenAccept(result -> {
+          if (!result.equals(COMMITTED)) {
+            fail(result.toString());
+            return;
+          }
+          long bytes = events.stream().mapToLong(Event::sizeBytes).sum();
+          produce.metrics().traffic().add(topic.id(), events.size(), bytes);
+        });
   }
 
   private void awaitAndDeliver(List<CompletableFuture<?>> inFlight) {

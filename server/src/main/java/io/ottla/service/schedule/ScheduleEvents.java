@@ -51,13 +51,12 @@ final class ScheduleEvents {
   /** Returns the schedule's topic, or fails with {@code TOPIC_NOT_FOUND}. */
   static Topic topicOf(ClusterView view, Schedule schedule) {
     return view.topic(schedule.topic())
-        .orElseThrow(
-            () ->
-                ServiceError.of(
-                        ErrorCode.TOPIC_NOT_FOUND,
-                        "topic " + ServiceError.abbreviate(schedule.topic()) + " does not exist")
-                    .inField("topic")
-                    .exception());
+        .orElseThrow(() ->
+            ServiceError.of(
+                    ErrorCode.TOPIC_NOT_FOUND,
+                    "topic " + ServiceError.abbreviate(schedule.topic()) + " does not exist")
+                .inField("topic")
+                .exception());
   }
 
   /** Rejects a data group that has no leader or no disk space. Never blocks. */

@@ -97,10 +97,9 @@ public record ScheduleUpdate(
     List<Period> periods = new ArrayList<>(before.periods());
     periods.removeLast();
     periods.add(new Period(current.cron(), current.timeZone(), current.afterMs(), changeMs));
-    periods.removeIf(
-        period ->
-            !ScheduleTimes.isKnownZone(period.timeZone())
-                || ScheduleTimes.next(period, watermarkMs).isEmpty());
+    periods.removeIf(period ->
+        !ScheduleTimes.isKnownZone(period.timeZone())
+            || ScheduleTimes.next(period, watermarkMs).isEmpty());
     if (periods.size() >= MAX_PERIODS) {
       throw invalid(
           "cron",

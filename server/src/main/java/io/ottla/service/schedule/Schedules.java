@@ -127,11 +127,10 @@ public final class Schedules {
         .schedule(name)
         .map(schedule -> new ScheduleRef(cluster, schedule))
         .filter(this::isVisible)
-        .orElseThrow(
-            () ->
-                new ServiceException(
-                    ErrorCode.SCHEDULE_NOT_FOUND,
-                    "schedule " + ServiceError.abbreviate(name) + " does not exist"));
+        .orElseThrow(() ->
+            new ServiceException(
+                ErrorCode.SCHEDULE_NOT_FOUND,
+                "schedule " + ServiceError.abbreviate(name) + " does not exist"));
   }
 
   private ScheduleRef findOwn(Optional<String> clusterName, String name, AuditedOperation audit) {
@@ -270,27 +269,26 @@ public final class Schedules {
    */
   public Creation create(Optional<String> clusterName, String name, ScheduleUpdate update) {
     var audit = AuditedOperation.begin(OperationType.SCHEDULE_CREATE, name).in(clusterName);
-    return audit.call(
-        () -> {
-          ServingCluster cluster = publisher.cluster(clusterName);
-          audit.in(cluster.name());
-          Schedule wanted = update.create(name, permissions.owner(), cluster.clock().wallMs());
-          requireTopicPermission(cluster, wanted.topic());
-          publisher.requireSameTopics(clusterName, cluster, update.topic().stream());
-          while (true) {
-            ClusterView view = currentView(cluster);
-            Optional<Schedule> existing = view.schedule(name);
-            if (existing.isPresent()) {
-              requireSameDefinition(existing.get(), wanted);
-              audit.cancel();
-              return new Creation(new ScheduleRef(cluster, existing.get()), false);
-            }
-            Schedule schedule = preview(Optional.of(cluster), view, name, update);
-            if (tryStore(cluster, existing, schedule, audit)) {
-              return new Creation(new ScheduleRef(cluster, schedule), true);
-            }
-          }
-        });
+    return audit.call(() -> {
+      ServingCluster cluster = publisher.cluster(clusterName);
+      audit.in(cluster.name());
+      Schedule wanted = update.create(name, permissions.owner(), cluster.clock().wallMs());
+      requireTopicPermission(cluster, wanted.topic());
+      publisher.requireSameTopics(clusterName, cluster, update.topic().stream());
+      while (true) {
+        ClusterView view = currentView(cluster);
+        Optional<Schedule> existing = view.schedule(name);
+        if (existing.isPresent()) {
+          requireSameDefinition(existing.get(), wanted);
+          audit.cancel();
+          return new Creation(new ScheduleRef(cluster, existing.get()), false);
+        }
+        Schedule schedule = preview(Optional.of(cluster), view, name, update);
+        if (tryStore(cluster, existing, schedule, audit)) {
+          return new Creation(new ScheduleRef(cluster, schedule), true);
+        }
+      }
+    });
   }
 
   private void requireSameDefinition(Schedule existing, Schedule wanted) {
@@ -309,24 +307,23 @@ public final class Schedules {
   /** Updates a schedule. After a concurrent change, the update is applied to the new definition. */
   public ScheduleRef alter(Optional<String> clusterName, String name, ScheduleUpdate update) {
     var audit = AuditedOperation.begin(OperationType.SCHEDULE_ALTER, name).in(clusterName);
-    return audit.call(
-        () -> {
-          while (true) {
-            ScheduleRef ref = findOwn(clusterName, name, audit);
-            ServingCluster cluster = ref.cluster();
-            Schedule before = ref.schedule();
-            requireTopicPermission(cluster, update.topic().orElse(before.topic()));
-            var added = update.topic().filter(topic -> !topic.equals(before.topic())).stream();
-            publisher.requireSameTopics(clusterName, cluster, added);
-            ClusterView view = cluster.view();
-            if (view.schedule(name).equals(Optional.of(before))) {
-              Schedule after = preview(Optional.of(cluster), view, name, update);
-              if (tryStore(cluster, Optional.of(before), after, audit)) {
-                return new ScheduleRef(cluster, after);
-              }
-            }
+    return audit.call(() -> {
+      while (true) {
+        ScheduleRef ref = findOwn(clusterName, name, audit);
+        ServingCluster cluster = ref.cluster();
+        Schedule before = ref.schedule();
+        requireTopicPermission(cluster, update.topic().orElse(before.topic()));
+        var added = update.topic().filter(topic -> !topic.equals(before.topic())).stream();
+        publisher.requireSameTopics(clusterName, cluster, added);
+        ClusterView view = cluster.view();
+        if (view.schedule(name).equals(Optional.of(before))) {
+          Schedule after = preview(Optional.of(cluster), view, name, update);
+          if (tryStore(cluster, Optional.of(before), after, audit)) {
+            return new ScheduleRef(cluster, after);
           }
-        });
+        }
+      }
+    });
   }
 
   private void requireTopicPermission(ServingCluster cluster, String topic) {
@@ -336,43 +333,40 @@ public final class Schedules {
   /** Deletes a schedule. Its events are not affected. */
   public void delete(Optional<String> clusterName, String name) {
     var audit = AuditedOperation.begin(OperationType.SCHEDULE_DELETE, name).in(clusterName);
-    audit.run(
-        () -> {
-          ScheduleRef ref;
-          do {
-            ref = findOwn(clusterName, name, audit);
-          } while (!compareAndSet(
-              ref.cluster(), name, Optional.of(ref.schedule()), Optional.empty()));
-        });
+    audit.run(() -> {
+      ScheduleRef ref;
+      do {
+        ref = findOwn(clusterName, name, audit);
+      } while (!compareAndSet(ref.cluster(), name, Optional.of(ref.schedule()), Optional.empty()));
+    });
   }
 
   /** Publishes the schedule's event once, for the present time. The watermark does not change. */
   public PublishedEvent run(Optional<String> clusterName, String name) {
     var audit = AuditedOperation.begin(OperationType.SCHEDULE_RUN, name).in(clusterName);
-    return audit.call(
-        () -> {
-          ScheduleRef ref = findOwn(clusterName, name, audit);
-          ServingCluster cluster = ref.cluster();
-          Schedule schedule = ref.schedule();
-          var occurrence = new Occurrence(schedule.id(), cluster.clock().wallMs(), 0);
-          var request =
-              new ProduceRequest(
-                  Optional.of(cluster.name()),
-                  schedule.topic(),
-                  List.of(ScheduleEvents.eventOf(schedule, occurrence)),
-                  TIMEOUT,
-                  Optional.empty());
-          var result =
-              (EventResult.Committed) produce.produceAll(request).orThrow().events().getFirst();
-          var event =
-              new PublishedEvent(occurrence, schedule.topic(), result.partition(), result.offset());
-          // The event is committed, so a failure here must not make the client run it again.
-          var _ =
-              cluster
-                  .dataGroup(ScheduleProgress.GROUP)
-                  .submit(new TransactionCommand.RecordScheduled(List.of(event)));
-          return event;
-        });
+    return audit.call(() -> {
+      ScheduleRef ref = findOwn(clusterName, name, audit);
+      ServingCluster cluster = ref.cluster();
+      Schedule schedule = ref.schedule();
+      var occurrence = new Occurrence(schedule.id(), cluster.clock().wallMs(), 0);
+      var request =
+          new ProduceRequest(
+              Optional.of(cluster.name()),
+              schedule.topic(),
+              List.of(ScheduleEvents.eventOf(schedule, occurrence)),
+              TIMEOUT,
+              Optional.empty());
+      var result =
+          (EventResult.Committed) produce.produceAll(request).orThrow().events().getFirst();
+      var event =
+          new PublishedEvent(occurrence, schedule.topic(), result.partition(), result.offset());
+      // The event is committed, so a failure here must not make the client run it again.
+      var _ =
+          cluster
+              .dataGroup(ScheduleProgress.GROUP)
+              .submit(new TransactionCommand.RecordScheduled(List.of(event)));
+      return event;
+    });
   }
 
   /** Adds the changes to the audit entry, and stores the schedule unless it has changed. */

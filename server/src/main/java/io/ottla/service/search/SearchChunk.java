@@ -106,9 +106,8 @@ record SearchChunk(
     return source
         .reader
         .corruptRangeAt(source.topicId, source.partition, offset)
-        .map(
-            range ->
-                new CorruptOffsetRange(source.partition, range.startOffset(), range.endOffset()))
+        .map(range ->
+            new CorruptOffsetRange(source.partition, range.startOffset(), range.endOffset()))
         .orElseGet(() -> new CorruptOffsetRange(source.partition, offset, nextOffset));
   }
 }

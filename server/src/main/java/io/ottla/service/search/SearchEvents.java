@@ -70,9 +70,8 @@ public final class SearchEvents {
     int firstPartition = request.partition().orElse(0);
     int partitionCount =
         cursor
-            .map(
-                previous ->
-                    previous.offsets().size() / SearchPlan.offsetsPerPartition(request.filter()))
+            .map(previous ->
+                previous.offsets().size() / SearchPlan.offsetsPerPartition(request.filter()))
             .orElse(request.partition().isPresent() ? 1 : topic.partitions());
     List<SearchChunk.PartitionSource> partitions = new ArrayList<>();
     boolean fromLeaders = true;

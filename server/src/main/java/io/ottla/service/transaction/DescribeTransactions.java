@@ -79,16 +79,13 @@ public record DescribeTransactions(TopicResolver resolver) {
     return reports.stream()
         .flatMap(report -> report.coordinatedIds().stream())
         .sorted(Comparator.comparingLong(TransactionalId::phaseStartMs))
-        .map(
-            id ->
-                new TransactionDescription(
-                    id,
-                    Instant.ofEpochMilli(now.toWallMs(id.phaseStartMs())),
-                    blockedPartitions(cluster, reports, id.producer().producerId())))
-        .filter(
-            description ->
-                !description.partitions().isEmpty()
-                    || canDescribe(cluster, description.id().name()))
+        .map(id ->
+            new TransactionDescription(
+                id,
+                Instant.ofEpochMilli(now.toWallMs(id.phaseStartMs())),
+                blockedPartitions(cluster, reports, id.producer().producerId())))
+        .filter(description ->
+            !description.partitions().isEmpty() || canDescribe(cluster, description.id().name()))
         .toList();
   }
 
@@ -97,15 +94,12 @@ public record DescribeTransactions(TopicResolver resolver) {
     return reports.stream()
         .flatMap(report -> report.firstWrites().getOrDefault(producerId, List.of()).stream())
         .distinct()
-        .flatMap(
-            write ->
-                cluster
-                    .view()
-                    .topic(write.topicId())
-                    .map(
-                        topic ->
-                            new BlockedPartition(topic.name(), write.partition(), write.offset()))
-                    .stream())
+        .flatMap(write ->
+            cluster
+                .view()
+                .topic(write.topicId())
+                .map(topic -> new BlockedPartition(topic.name(), write.partition(), write.offset()))
+                .stream())
         .filter(blocked -> resolver.authorization().allowsTopic(cluster.name(), blocked.topic()))
         .sorted(
             Comparator.comparing(BlockedPartition::topic)

@@ -48,15 +48,14 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
           case CommitRequest.UpToCursor upTo -> upTo.cursor();
           case CommitRequest.Offsets explicit ->
               explicit.offsets().stream()
-                  .map(
-                      offset ->
-                          offset.topic().orElse("")
-                              + "/"
-                              + offset.partition()
-                              + "@"
-                              + offset.offset()
-                              + ":"
-                              + offset.metadata().orElse(""))
+                  .map(offset ->
+                      offset.topic().orElse("")
+                          + "/"
+                          + offset.partition()
+                          + "@"
+                          + offset.offset()
+                          + ":"
+                          + offset.metadata().orElse(""))
                   .collect(Collectors.joining(","));
           case CommitRequest.Position _ ->
               throw new IllegalArgumentException("a commit by position cannot be deduplicated");

@@ -127,11 +127,10 @@ public final class PublishAndCommit {
    */
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
     String topic = request.events().getFirst().topic();
-    return ServiceResult.of(
-        () -> {
-          ServingCluster cluster = resolver.topic(request.cluster(), topic).cluster();
-          return execute(request, new NoInput(cluster, request.coordinatorName()));
-        });
+    return ServiceResult.of(() -> {
+      ServingCluster cluster = resolver.topic(request.cluster(), topic).cluster();
+      return execute(request, new NoInput(cluster, request.coordinatorName()));
+    });
   }
 
   /**

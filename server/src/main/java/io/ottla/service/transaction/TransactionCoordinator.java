@@ -174,9 +174,8 @@ final class TransactionCoordinator {
     Map<Integer, Future<Boolean>> deliveries = new HashMap<>();
     outbox
         .lastPendingSequences()
-        .forEach(
-            (participant, sequence) ->
-                deliveries.put(participant, senderFor(participant).send(sequence)));
+        .forEach((participant, sequence) ->
+            deliveries.put(participant, senderFor(participant).send(sequence)));
     Set<Integer> awaited = new HashSet<>(participants);
     if (outbox.hasPendingForwards()) {
       awaited.addAll(outbox.destinationsOf(TransactionOutbox.OutboxEntry::forwarded));
@@ -212,11 +211,10 @@ final class TransactionCoordinator {
     state
         .outbox()
         .lastPendingSequences()
-        .forEach(
-            (participant, sequence) -> {
-              senderFor(participant).trimDelivered(state.outbox());
-              var _ = senderFor(participant).send(sequence);
-            });
+        .forEach((participant, sequence) -> {
+          senderFor(participant).trimDelivered(state.outbox());
+          var _ = senderFor(participant).send(sequence);
+        });
     long nowNanos = System.nanoTime();
     Map<TransactionKey, Long> stillOpen = new HashMap<>();
     for (TransactionalId id : state.table().withOpenTransaction()) {

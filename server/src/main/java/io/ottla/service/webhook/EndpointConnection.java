@@ -116,12 +116,11 @@ record EndpointConnection(
 
   private static void closeIf(CompletableFuture<Boolean> isAborted, Socket socket) {
     var _ =
-        isAborted.thenAccept(
-            closes -> {
-              if (closes) {
-                close(socket);
-              }
-            });
+        isAborted.thenAccept(closes -> {
+          if (closes) {
+            close(socket);
+          }
+        });
   }
 
   /** Aborts a running request. Sends no TLS alert, so that it never blocks. */

@@ -85,11 +85,10 @@ final class PlatformThreadResolver implements EndpointPolicy.Resolver {
       return concurrent;
     }
     var _ =
-        lookup.whenComplete(
-            (_, _) -> {
-              lookups.remove(host);
-              share.release(1);
-            });
+        lookup.whenComplete((_, _) -> {
+          lookups.remove(host);
+          share.release(1);
+        });
     threads.execute(() -> lookUp(host, lookup));
     return lookup;
   }

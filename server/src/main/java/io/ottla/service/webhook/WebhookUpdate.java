@@ -79,10 +79,9 @@ public record WebhookUpdate(
   public Webhook applyTo(Optional<Webhook> existing) {
     long nowMs = System.currentTimeMillis();
     Webhook current =
-        existing.orElseGet(
-            () ->
-                new Webhook(
-                    url.orElseThrow(), List.of(secret.orElseGet(SigningSecrets::generate)), nowMs));
+        existing.orElseGet(() ->
+            new Webhook(
+                url.orElseThrow(), List.of(secret.orElseGet(SigningSecrets::generate)), nowMs));
     Webhook updated =
         new Webhook(
             url.orElse(current.url()),

@@ -48,10 +48,8 @@ final class AppendFences implements StateComponent {
   private boolean isFenced(TransactionPart part, long nowMs) {
     try {
       return DataEntryCodec.decode(part.commands()).stream()
-          .anyMatch(
-              command ->
-                  command instanceof DataCommand.Append append
-                      && isFenced(append.topicId(), nowMs));
+          .anyMatch(command ->
+              command instanceof DataCommand.Append append && isFenced(append.topicId(), nowMs));
     } catch (CorruptEntryException e) {
       return false; // The group that applies the part reports this.
     }

@@ -51,10 +51,8 @@ public record CheckpointedLog(PartitionMetadata metadata, Path directory, LogChe
           PartitionDirectories.possibleNames(partition.metadata()).stream()
               .filter(unclaimed::containsKey)
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "the checkpoint has no directory for " + partition.metadata()));
+              .orElseThrow(() ->
+                  new IOException("the checkpoint has no directory for " + partition.metadata()));
       logs.add(
           new CheckpointedLog(
               partition.metadata(),

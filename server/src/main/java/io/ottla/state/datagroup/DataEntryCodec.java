@@ -69,11 +69,10 @@ public final class DataEntryCodec {
   /** Encodes commands as an entry payload, without changing the positions of their buffers. */
   public static ByteBuffer encode(List<? extends DataCommand> commands) {
     return ByteBuffer.wrap(
-        BinaryWriter.encode(
-            out -> {
-              out.putByte(VERSION).putInt(commands.size());
-              commands.forEach(command -> COMMAND.write(command, out));
-            }));
+        BinaryWriter.encode(out -> {
+          out.putByte(VERSION).putInt(commands.size());
+          commands.forEach(command -> COMMAND.write(command, out));
+        }));
   }
 
   /**

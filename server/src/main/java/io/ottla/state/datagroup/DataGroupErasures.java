@@ -89,13 +89,12 @@ public final class DataGroupErasures extends PartitionValues<DataGroupErasures.P
 
   CommandResult apply(DataCommand.ForgetErasures forget) {
     Set<UUID> ids = Set.copyOf(forget.erasureIds());
-    values.forEach(
-        (partition, state) -> {
-          Map<UUID, ErasureProgress> progress = new HashMap<>(state.progress());
-          if (progress.keySet().removeIf(ids::contains)) {
-            put(partition, state.erasureCount(), progress);
-          }
-        });
+    values.forEach((partition, state) -> {
+      Map<UUID, ErasureProgress> progress = new HashMap<>(state.progress());
+      if (progress.keySet().removeIf(ids::contains)) {
+        put(partition, state.erasureCount(), progress);
+      }
+    });
     return CommandResult.DONE;
   }
 

@@ -236,14 +236,13 @@ public final class DataGroupReceipts implements StateComponent {
   }
 
   private void removeEmptyWindows() {
-    windows.forEach(
-        (key, window) -> {
-          if (window.size() == 0 && key.type() == ReceiptType.KEY) {
-            removedUpToMs = Math.max(removedUpToMs, window.evictedUpToMs());
-            windowsOf(key.owner(), key.type())
-                .forEach(other -> other.markEvictedUpTo(window.evictedUpToMs()));
-          }
-        });
+    windows.forEach((key, window) -> {
+      if (window.size() == 0 && key.type() == ReceiptType.KEY) {
+        removedUpToMs = Math.max(removedUpToMs, window.evictedUpToMs());
+        windowsOf(key.owner(), key.type())
+            .forEach(other -> other.markEvictedUpTo(window.evictedUpToMs()));
+      }
+    });
     windows.values().removeIf(window -> window.size() == 0);
   }
 
@@ -267,14 +266,13 @@ public final class DataGroupReceipts implements StateComponent {
     long capturedRemovedUpToMs = removedUpToMs;
     return () -> {
       List<SavedWindow> saved = new ArrayList<>();
-      captured.forEach(
-          (key, receipts) ->
-              saved.add(
-                  new SavedWindow(
-                      key.owner(),
-                      key.type(),
-                      key.minWindowMs(),
-                      ByteBuffer.wrap(IdWindow.Snapshot.CODEC.encode(receipts)))));
+      captured.forEach((key, receipts) ->
+          saved.add(
+              new SavedWindow(
+                  key.owner(),
+                  key.type(),
+                  key.minWindowMs(),
+                  ByteBuffer.wrap(IdWindow.Snapshot.CODEC.encode(receipts)))));
       return TransactionCodec.write(new Snapshot(saved, capturedRemovedUpToMs, capturedHistory));
     };
   }
@@ -319,8 +317,7 @@ public final class DataGroupReceipts implements StateComponent {
 
   @Override
   public synchronized void reportUsage(UsageReport report) {
-    windows.forEach(
-        (key, window) ->
-            report.add(StateKind.IDEMPOTENCY_KEYS, key.owner().id(), heapBytes(window.size())));
+    windows.forEach((key, window) ->
+        report.add(StateKind.IDEMPOTENCY_KEYS, key.owner().id(), heapBytes(window.size())));
   }
 }

@@ -372,16 +372,15 @@ public final class DataGroupTransactions implements StateComponent {
    */
   private void forwardToChildren(
       Owner owner, List<DataCommand> commands, int groupCount, Entry entry) {
-    groupCountByChild.forEach(
-        (child, groupCountAfterSplit) -> {
-          if (groupCountAfterSplit > groupCount && !commands.isEmpty()) {
-            outbox.enqueue(
-                new TransactionPart(
-                    owner, child, groupCountAfterSplit, DataEntryCodec.encode(commands)),
-                entry,
-                true);
-          }
-        });
+    groupCountByChild.forEach((child, groupCountAfterSplit) -> {
+      if (groupCountAfterSplit > groupCount && !commands.isEmpty()) {
+        outbox.enqueue(
+            new TransactionPart(
+                owner, child, groupCountAfterSplit, DataEntryCodec.encode(commands)),
+            entry,
+            true);
+      }
+    });
   }
 
   private CommandResult applyStep(ApplyStep command, Entry entry) throws IOException {
@@ -478,15 +477,14 @@ public final class DataGroupTransactions implements StateComponent {
   private OpenTransaction findOrCreate(Owner owner, ProducerKey producer, long transactionNumber) {
     return openTransactions
         .find(producer.producerId())
-        .orElseGet(
-            () ->
-                new OpenTransaction(
-                    owner,
-                    producer,
-                    transactionNumber,
-                    stateMachine.splitCheckpoints().groupCount(),
-                    List.of(),
-                    List.of()));
+        .orElseGet(() ->
+            new OpenTransaction(
+                owner,
+                producer,
+                transactionNumber,
+                stateMachine.splitCheckpoints().groupCount(),
+                List.of(),
+                List.of()));
   }
 
   /**
@@ -550,15 +548,14 @@ public final class DataGroupTransactions implements StateComponent {
     groupCountByChild.put(child, groupCount);
     var inherited =
         openTransactions.all().stream()
-            .map(
-                transaction ->
-                    new OpenTransaction(
-                        transaction.owner(),
-                        transaction.producer(),
-                        transaction.transactionNumber(),
-                        groupCount,
-                        transaction.writes(),
-                        List.of()))
+            .map(transaction ->
+                new OpenTransaction(
+                    transaction.owner(),
+                    transaction.producer(),
+                    transaction.transactionNumber(),
+                    groupCount,
+                    transaction.writes(),
+                    List.of()))
             .toList();
     return TransactionCodec.write(
         new Snapshot(

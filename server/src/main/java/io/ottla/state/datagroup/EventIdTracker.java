@@ -336,9 +336,8 @@ public final class EventIdTracker {
   }
 
   synchronized void reportUsage(UsageReport report) {
-    windows.forEach(
-        (partition, window) ->
-            report.add(StateKind.EVENT_IDS, holderOf(partition), bytesOf(window.size())));
+    windows.forEach((partition, window) ->
+        report.add(StateKind.EVENT_IDS, holderOf(partition), bytesOf(window.size())));
   }
 
   /**

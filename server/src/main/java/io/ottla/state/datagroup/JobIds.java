@@ -78,16 +78,15 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
   private Map<Integer, IdEntry> withoutReplaceable(
       PartitionId partition, List<Fingerprint> events, Map<Integer, IdEntry> duplicates) {
     Map<Integer, IdEntry> remaining = new HashMap<>();
-    duplicates.forEach(
-        (index, original) -> {
-          boolean replacesJob =
-              original.jobLoss() == JobLoss.CANCELLED
-                  && original.timestampMs() != events.get(index).timestampMs()
-                  && !queues.isUnfinishedInAnyQueue(keyOf(partition), original.offset());
-          if (!replacesJob && original.jobLoss() != JobLoss.EVENT_LOST) {
-            remaining.put(index, original);
-          }
-        });
+    duplicates.forEach((index, original) -> {
+      boolean replacesJob =
+          original.jobLoss() == JobLoss.CANCELLED
+              && original.timestampMs() != events.get(index).timestampMs()
+              && !queues.isUnfinishedInAnyQueue(keyOf(partition), original.offset());
+      if (!replacesJob && original.jobLoss() != JobLoss.EVENT_LOST) {
+        remaining.put(index, original);
+      }
+    });
     return remaining;
   }
 

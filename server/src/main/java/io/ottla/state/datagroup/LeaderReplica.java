@@ -90,15 +90,14 @@ public interface LeaderReplica {
       QueueKey key, QueueRules rules, ClockReading time, Function<QueueView, T> query) {
     return reader()
         .offsets(key.topicId(), key.partition())
-        .flatMap(
-            offsets ->
-                queues()
-                    .query(
-                        key,
-                        rules,
-                        time,
-                        offsets.lastStableOffset(),
-                        view -> query.apply(view.withLogEndOffset(offsets.logEndOffset()))));
+        .flatMap(offsets ->
+            queues()
+                .query(
+                    key,
+                    rules,
+                    time,
+                    offsets.lastStableOffset(),
+                    view -> query.apply(view.withLogEndOffset(offsets.logEndOffset()))));
   }
 
   /**

@@ -238,12 +238,11 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
     List<SegmentSummary> segments = segments(topicId, partition);
     return logInfo
         .filter(_ -> !segments.isEmpty())
-        .map(
-            e ->
-                new Layout(
-                    e.directory().toString(),
-                    e.offsets().logStartOffset(),
-                    e.offsets().logEndOffset(),
-                    segments));
+        .map(e ->
+            new Layout(
+                e.directory().toString(),
+                e.offsets().logStartOffset(),
+                e.offsets().logEndOffset(),
+                segments));
   }
 }

@@ -142,9 +142,8 @@ final class PartitionOpener {
     }
     return directories
         .adoptUnowned(metadata, checkpoint.log())
-        .orElseThrow(
-            () ->
-                lostReplica(metadata, "its directory is missing or belongs to another partition"));
+        .orElseThrow(() ->
+            lostReplica(metadata, "its directory is missing or belongs to another partition"));
   }
 
   /**

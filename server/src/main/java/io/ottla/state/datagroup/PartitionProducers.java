@@ -253,12 +253,11 @@ public final class PartitionProducers {
    * producer id.
    */
   void collectLastUsedMs(Map<Long, Long> latest) {
-    windows.forEach(
-        (producer, window) -> {
-          if (producer.isRegistered()) {
-            latest.merge(producer.producerId(), window.lastUsedMs(), Math::max);
-          }
-        });
+    windows.forEach((producer, window) -> {
+      if (producer.isRegistered()) {
+        latest.merge(producer.producerId(), window.lastUsedMs(), Math::max);
+      }
+    });
   }
 
   Snapshot snapshot() {

@@ -110,21 +110,20 @@ final class Assignor {
       Map<TopicPartition, CurrentOwner> currentOwners) {
     Assignor assignor = new Assignor();
     List<MovablePartition> unassigned = new ArrayList<>();
-    partitionCounts.forEach(
-        (topicId, count) -> {
-          SortedSet<String> eligibleMembers = subscribers.getOrDefault(topicId, new TreeSet<>());
-          for (int i = 0; i < count; i++) {
-            TopicPartition partition = new TopicPartition(topicId, i);
-            CurrentOwner owner = currentOwners.get(partition);
-            MovablePartition movable =
-                new MovablePartition(partition, owner == null || !owner.revoking());
-            if (owner == null || !eligibleMembers.contains(owner.memberId())) {
-              unassigned.add(movable);
-            } else {
-              assignor.assignTo(movable, assignor.candidate(owner.memberId()));
-            }
-          }
-        });
+    partitionCounts.forEach((topicId, count) -> {
+      SortedSet<String> eligibleMembers = subscribers.getOrDefault(topicId, new TreeSet<>());
+      for (int i = 0; i < count; i++) {
+        TopicPartition partition = new TopicPartition(topicId, i);
+        CurrentOwner owner = currentOwners.get(partition);
+        MovablePartition movable =
+            new MovablePartition(partition, owner == null || !owner.revoking());
+        if (owner == null || !eligibleMembers.contains(owner.memberId())) {
+          unassigned.add(movable);
+        } else {
+          assignor.assignTo(movable, assignor.candidate(owner.memberId()));
+        }
+      }
+    });
     subscribers.forEach(assignor::rankSubscribers);
     unassigned.forEach(assignor::assignToLeastLoaded);
     assignor.balance();

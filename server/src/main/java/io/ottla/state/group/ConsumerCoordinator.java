@@ -253,11 +253,10 @@ public final class ConsumerCoordinator {
     Optional<Member> previous = findStaticMember(draft.group(), request.metadata().instanceId());
     previous
         .filter(member -> !member.id().equals(request.memberId()))
-        .ifPresent(
-            member -> {
-              draft.add(new GroupRecord.MemberRemoved(request.group(), member.id()));
-              removeSession(request.group(), member.id());
-            });
+        .ifPresent(member -> {
+          draft.add(new GroupRecord.MemberRemoved(request.group(), member.id()));
+          removeSession(request.group(), member.id());
+        });
     return new Member(
         request.memberId(),
         GroupHeader.CONSUMER,
@@ -363,9 +362,8 @@ public final class ConsumerCoordinator {
     List<GroupRecord> records = new ArrayList<>();
     request
         .offsets()
-        .forEach(
-            (partition, offset) ->
-                records.add(new GroupRecord.OffsetSet(request.group(), partition, offset)));
+        .forEach((partition, offset) ->
+            records.add(new GroupRecord.OffsetSet(request.group(), partition, offset)));
     draft.addAll(records);
     return GroupChecks.checkSize(draft).isPresent()
         ? rejected(KafkaGroupError.GROUP_FULL)
@@ -501,10 +499,8 @@ public final class ConsumerCoordinator {
   void rollback() {
     sessions
         .values()
-        .forEach(
-            groupSessions ->
-                groupSessions.replaceAll(
-                    (_, session) -> new ConsumerSession(session.lastSeenMs())));
+        .forEach(groupSessions ->
+            groupSessions.replaceAll((_, session) -> new ConsumerSession(session.lastSeenMs())));
     rebalances.clear();
     lastSweepMs = Long.MIN_VALUE;
   }
@@ -514,9 +510,8 @@ public final class ConsumerCoordinator {
     Map<String, Group> byName = new HashMap<>();
     existingGroups.forEach(group -> byName.put(group.name(), group));
     sessions.keySet().retainAll(byName.keySet());
-    sessions.forEach(
-        (name, groupSessions) ->
-            groupSessions.keySet().retainAll(byName.get(name).members().keySet()));
+    sessions.forEach((name, groupSessions) ->
+        groupSessions.keySet().retainAll(byName.get(name).members().keySet()));
     sessions.values().removeIf(Map::isEmpty);
   }
 

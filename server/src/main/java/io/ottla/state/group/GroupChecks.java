@@ -105,11 +105,10 @@ final class GroupChecks {
 
   static Optional<GroupError> checkMember(Group group, String memberId) {
     return checkHttpProtocol(group)
-        .or(
-            () ->
-                group.member(memberId).isEmpty()
-                    ? Optional.of(new GroupError.UnknownMember(memberId))
-                    : Optional.empty());
+        .or(() ->
+            group.member(memberId).isEmpty()
+                ? Optional.of(new GroupError.UnknownMember(memberId))
+                : Optional.empty());
   }
 
   static Optional<GroupError> checkOwnership(

@@ -32,9 +32,8 @@ public sealed interface GroupReply {
       SortedMap<TopicPartition, Ownership> revoking = new TreeMap<>();
       member
           .owned()
-          .forEach(
-              (partition, ownership) ->
-                  (ownership.revoking() ? revoking : assigned).put(partition, ownership));
+          .forEach((partition, ownership) ->
+              (ownership.revoking() ? revoking : assigned).put(partition, ownership));
       return new Membership(generation, assigned, revoking);
     }
   }

@@ -139,13 +139,12 @@ public final class HttpGroupCoordinator {
     Savepoint savepoint = sessions.savepoint(request.group(), request.memberId());
     Session session = sessions.findOrCreate(draft.group(), request.memberId(), nowMs);
     Member member =
-        existing.orElseGet(
-            () ->
-                Member.newHttpMember(
-                    request.memberId(),
-                    request.initialSubscription().orElseThrow(),
-                    request.client(),
-                    nowMs));
+        existing.orElseGet(() ->
+            Member.newHttpMember(
+                request.memberId(),
+                request.initialSubscription().orElseThrow(),
+                request.client(),
+                nowMs));
     if (request.cursor().isPresent()) {
       error = Polls.seekToCursor(member, session, request.cursor().get(), bounds);
       if (error.isPresent()) {
@@ -361,10 +360,9 @@ public final class HttpGroupCoordinator {
     GroupDraft draft = groups.draft(request.group());
     Optional<GroupError> error =
         GroupChecks.checkMember(draft.group(), request.memberId())
-            .or(
-                () ->
-                    GroupChecks.checkOwnership(
-                        draft.group(), request.memberId(), request.offsets().keySet()));
+            .or(() ->
+                GroupChecks.checkOwnership(
+                    draft.group(), request.memberId(), request.offsets().keySet()));
     if (error.isPresent()) {
       return Decision.denied(error.get());
     }
@@ -388,10 +386,9 @@ public final class HttpGroupCoordinator {
     GroupDraft draft = groups.draft(request.group());
     Optional<GroupError> error =
         GroupChecks.checkMember(draft.group(), request.memberId())
-            .or(
-                () ->
-                    GroupChecks.checkOwnership(
-                        draft.group(), request.memberId(), request.offsets().keySet()));
+            .or(() ->
+                GroupChecks.checkOwnership(
+                    draft.group(), request.memberId(), request.offsets().keySet()));
     for (Map.Entry<TopicPartition, Long> entry : request.offsets().entrySet()) {
       error =
           error.or(() -> OffsetCommits.checkCommittable(entry.getKey(), entry.getValue(), bounds));
@@ -406,9 +403,8 @@ public final class HttpGroupCoordinator {
     sessions.supersedePoll(session);
     request
         .offsets()
-        .forEach(
-            (partition, offset) ->
-                session.seek(partition, member.owned().get(partition).epoch(), offset, bounds));
+        .forEach((partition, offset) ->
+            session.seek(partition, member.owned().get(partition).epoch(), offset, bounds));
     Cursor cursor = Polls.createCursor(draft.group(), member, session.seekPositions());
     return grant(draft, cursor, List.of(savepoint));
   }

@@ -38,19 +38,17 @@ final class RangeAssignor {
             .thenComparing(id -> instanceIds.getOrDefault(id, id));
     IdentityHashMap<SortedSet<String>, List<String>> ordered = new IdentityHashMap<>();
     SortedMap<TopicPartition, String> owners = new TreeMap<>();
-    subscribers.forEach(
-        (topicId, ids) -> {
-          List<String> members =
-              ordered.computeIfAbsent(ids, _ -> ids.stream().sorted(order).toList());
-          int count = partitionCounts.get(topicId);
-          int partition = 0;
-          for (int i = 0; i < Math.min(members.size(), count); i++) {
-            int end = partition + count / members.size() + (i < count % members.size() ? 1 : 0);
-            for (; partition < end; partition++) {
-              owners.put(new TopicPartition(topicId, partition), members.get(i));
-            }
-          }
-        });
+    subscribers.forEach((topicId, ids) -> {
+      List<String> members = ordered.computeIfAbsent(ids, _ -> ids.stream().sorted(order).toList());
+      int count = partitionCounts.get(topicId);
+      int partition = 0;
+      for (int i = 0; i < Math.min(members.size(), count); i++) {
+        int end = partition + count / members.size() + (i < count % members.size() ? 1 : 0);
+        for (; partition < end; partition++) {
+          owners.put(new TopicPartition(topicId, partition), members.get(i));
+        }
+      }
+    });
     return owners;
   }
 }

@@ -96,11 +96,10 @@ final class Rebalance {
     Map<List<String>, Map<UUID, GroupTopic>> resolved = TopicLists.newMap();
     group
         .members()
-        .forEach(
-            (id, member) -> {
-              List<String> names = member.subscription().topics();
-              subscribed.put(id, resolved.computeIfAbsent(names, this::resolveTopics));
-            });
+        .forEach((id, member) -> {
+          List<String> names = member.subscription().topics();
+          subscribed.put(id, resolved.computeIfAbsent(names, this::resolveTopics));
+        });
     SortedMap<TopicPartition, String> target = targetAssignment(resolved);
     Map<String, List<TopicPartition>> gains =
         gainsByMember(target, heldByActiveMembers(subscribed));
@@ -142,12 +141,11 @@ final class Rebalance {
   private static Map<String, List<TopicPartition>> gainsByMember(
       SortedMap<TopicPartition, String> target, Set<TopicPartition> held) {
     Map<String, List<TopicPartition>> gains = new HashMap<>();
-    target.forEach(
-        (partition, memberId) -> {
-          if (!held.contains(partition)) {
-            gains.computeIfAbsent(memberId, _ -> new ArrayList<>()).add(partition);
-          }
-        });
+    target.forEach((partition, memberId) -> {
+      if (!held.contains(partition)) {
+        gains.computeIfAbsent(memberId, _ -> new ArrayList<>()).add(partition);
+      }
+    });
     return gains;
   }
 
@@ -159,13 +157,11 @@ final class Rebalance {
     List<GroupRecord> tombstones = new ArrayList<>();
     group
         .offsets()
-        .forEach(
-            (partition, offset) -> {
-              if (topics.findById(partition.topicId()).isEmpty()) {
-                tombstones.add(
-                    new GroupRecord.OffsetRemoved(group.name(), partition, offset.topic()));
-              }
-            });
+        .forEach((partition, offset) -> {
+          if (topics.findById(partition.topicId()).isEmpty()) {
+            tombstones.add(new GroupRecord.OffsetRemoved(group.name(), partition, offset.topic()));
+          }
+        });
     return tombstones;
   }
 
@@ -231,19 +227,17 @@ final class Rebalance {
     }
     List<List<String>> ids = new ArrayList<>();
     Map<UUID, BitSet> subscriptionsByTopic = new HashMap<>();
-    idsBySubscription.forEach(
-        (names, memberIds) -> {
-          for (UUID topicId : resolved.get(names).keySet()) {
-            subscriptionsByTopic.computeIfAbsent(topicId, _ -> new BitSet()).set(ids.size());
-          }
-          ids.add(memberIds);
-        });
+    idsBySubscription.forEach((names, memberIds) -> {
+      for (UUID topicId : resolved.get(names).keySet()) {
+        subscriptionsByTopic.computeIfAbsent(topicId, _ -> new BitSet()).set(ids.size());
+      }
+      ids.add(memberIds);
+    });
     Map<BitSet, SortedSet<String>> shared = new HashMap<>();
     Map<UUID, SortedSet<String>> subscribers = new HashMap<>();
-    subscriptionsByTopic.forEach(
-        (topicId, subscriptions) ->
-            subscribers.put(
-                topicId, shared.computeIfAbsent(subscriptions, _ -> union(ids, subscriptions))));
+    subscriptionsByTopic.forEach((topicId, subscriptions) ->
+        subscribers.put(
+            topicId, shared.computeIfAbsent(subscriptions, _ -> union(ids, subscriptions))));
     return subscribers;
   }
 
@@ -258,10 +252,8 @@ final class Rebalance {
     for (Member member : members) {
       member
           .owned()
-          .forEach(
-              (partition, ownership) ->
-                  owners.put(
-                      partition, new Assignor.CurrentOwner(member.id(), ownership.revoking())));
+          .forEach((partition, ownership) ->
+              owners.put(partition, new Assignor.CurrentOwner(member.id(), ownership.revoking())));
     }
     return owners;
   }
@@ -282,22 +274,21 @@ final class Rebalance {
     SortedMap<TopicPartition, Ownership> owned = new TreeMap<>();
     member
         .owned()
-        .forEach(
-            (partition, ownership) -> {
-              GroupTopic topic = subscribed.get(partition.topicId());
-              if (topic == null && mustRelease(member)) {
-                owned.put(partition, ownership.withRevoking(true));
-                return;
-              }
-              if (topic == null || partition.partition() >= topic.partitions()) {
-                return;
-              }
-              if (target.getOrDefault(partition, member.id()).equals(member.id())) {
-                owned.put(partition, ownership.withRevoking(false));
-              } else if (member.active()) {
-                owned.put(partition, ownership.withRevoking(true));
-              }
-            });
+        .forEach((partition, ownership) -> {
+          GroupTopic topic = subscribed.get(partition.topicId());
+          if (topic == null && mustRelease(member)) {
+            owned.put(partition, ownership.withRevoking(true));
+            return;
+          }
+          if (topic == null || partition.partition() >= topic.partitions()) {
+            return;
+          }
+          if (target.getOrDefault(partition, member.id()).equals(member.id())) {
+            owned.put(partition, ownership.withRevoking(false));
+          } else if (member.active()) {
+            owned.put(partition, ownership.withRevoking(true));
+          }
+        });
     for (TopicPartition partition : gained) {
       String topic = groupTopics.get(partition.topicId()).name();
       owned.put(partition, new Ownership(topic, nextGeneration, false));
@@ -320,9 +311,8 @@ final class Rebalance {
       if (member.active()) {
         Set<UUID> subscribedTopicIds = subscribed.get(member.id()).keySet();
         member.owned().keySet().stream()
-            .filter(
-                partition ->
-                    subscribedTopicIds.contains(partition.topicId()) || mustRelease(member))
+            .filter(partition ->
+                subscribedTopicIds.contains(partition.topicId()) || mustRelease(member))
             .forEach(held::add);
       }
     }

@@ -139,9 +139,8 @@ final class Sessions {
         .member(memberId)
         .filter(Member::active)
         .map(member -> member.subscription().sessionTimeoutMs())
-        .flatMap(
-            timeoutMs ->
-                find(group.name(), memberId).map(session -> session.expiresAtMs(timeoutMs)))
+        .flatMap(timeoutMs ->
+            find(group.name(), memberId).map(session -> session.expiresAtMs(timeoutMs)))
         .orElse(Long.MAX_VALUE);
   }
 
@@ -172,13 +171,11 @@ final class Sessions {
   /** Returns the groups in which an active member's session has timed out. */
   List<Group> groupsWithExpiredSessions(GroupView groups, long nowMs) {
     List<Group> result = new ArrayList<>();
-    byGroup.forEach(
-        (name, members) ->
-            groups
-                .group(name)
-                .filter(
-                    group -> members.keySet().stream().anyMatch(id -> isExpired(group, id, nowMs)))
-                .ifPresent(result::add));
+    byGroup.forEach((name, members) ->
+        groups
+            .group(name)
+            .filter(group -> members.keySet().stream().anyMatch(id -> isExpired(group, id, nowMs)))
+            .ifPresent(result::add));
     return result;
   }
 
@@ -187,18 +184,14 @@ final class Sessions {
     Map<TopicPartition, Long> positions = new TreeMap<>();
     for (Member member : group.members().values()) {
       find(group.name(), member.id())
-          .ifPresent(
-              session ->
-                  member
-                      .owned()
-                      .keySet()
-                      .forEach(
-                          partition ->
-                              session
-                                  .position(member, partition)
-                                  .ifPresent(
-                                      position ->
-                                          positions.put(partition, position.nextOffset()))));
+          .ifPresent(session ->
+              member
+                  .owned()
+                  .keySet()
+                  .forEach(partition ->
+                      session
+                          .position(member, partition)
+                          .ifPresent(position -> positions.put(partition, position.nextOffset()))));
     }
     return positions;
   }
@@ -238,17 +231,16 @@ final class Sessions {
     undoLog.clear();
     byGroup
         .entrySet()
-        .removeIf(
-            entry -> {
-              Optional<Group> group = applied.group(entry.getKey());
-              Map<String, Session> members = entry.getValue();
-              members
-                  .keySet()
-                  .removeIf(id -> group.flatMap(appliedGroup -> appliedGroup.member(id)).isEmpty());
-              members.forEach(
-                  (id, session) -> session.removeStalePositions(group.get().members().get(id)));
-              return members.isEmpty();
-            });
+        .removeIf(entry -> {
+          Optional<Group> group = applied.group(entry.getKey());
+          Map<String, Session> members = entry.getValue();
+          members
+              .keySet()
+              .removeIf(id -> group.flatMap(appliedGroup -> appliedGroup.member(id)).isEmpty());
+          members.forEach(
+              (id, session) -> session.removeStalePositions(group.get().members().get(id)));
+          return members.isEmpty();
+        });
   }
 
   /** Restores a member's session from the savepoint. */

@@ -30,14 +30,13 @@ public record Precedence(@JsonProperty("clusters") List<String> clusters) {
    */
   public static Precedence after(Map<String, Precedence> existing, String cluster) {
     Set<String> names = new LinkedHashSet<>();
-    existing.forEach(
-        (name, other) -> {
-          // The first cluster may be deleted, and still have clients.
-          other.clusters.stream().findFirst().ifPresent(names::add);
-          if (!other.follows(cluster)) {
-            names.add(name);
-          }
-        });
+    existing.forEach((name, other) -> {
+      // The first cluster may be deleted, and still have clients.
+      other.clusters.stream().findFirst().ifPresent(names::add);
+      if (!other.follows(cluster)) {
+        names.add(name);
+      }
+    });
     names.remove(cluster);
     return new Precedence(List.copyOf(names));
   }

@@ -114,9 +114,8 @@ public record TopicClaims(
   /** Returns the record after a claim. */
   public TopicClaims with(Claim claim) {
     Map<String, Entry> updated = new TreeMap<>(entries);
-    claim.evictions.forEach(
-        (topic, expected) ->
-            updated.computeIfPresent(topic, (_, old) -> old.revision == expected ? null : old));
+    claim.evictions.forEach((topic, expected) ->
+        updated.computeIfPresent(topic, (_, old) -> old.revision == expected ? null : old));
     claim.topics.keySet().forEach(topic -> updated.put(topic, claimed(topic, claim)));
     return new TopicClaims(revision + 1, updated);
   }

@@ -200,10 +200,9 @@ public final class KafkaProducerStates {
   /** Returns the last write of each tracked producer. Thread-safe. */
   public List<LastWrite> lastWrites() {
     return snapshot().producers().stream()
-        .map(
-            state ->
-                new LastWrite(
-                    state.producerId(), state.epoch(), state.lastSequence(), state.lastUsedMs()))
+        .map(state ->
+            new LastWrite(
+                state.producerId(), state.epoch(), state.lastSequence(), state.lastUsedMs()))
         .toList();
   }
 

@@ -236,12 +236,11 @@ final class DeliveryCursor {
    */
   List<DeliveryRange> takeAllDueSkipped(DueIndex index, long nowMs, long maxRanges) {
     List<DeliveryRange> ranges = new ArrayList<>();
-    index.forEach(
-        entry -> {
-          if (ranges.size() <= maxRanges && entry.dueMs() <= nowMs && isSkipped(entry)) {
-            DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, 0).appendTo(ranges);
-          }
-        });
+    index.forEach(entry -> {
+      if (ranges.size() <= maxRanges && entry.dueMs() <= nowMs && isSkipped(entry)) {
+        DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, 0).appendTo(ranges);
+      }
+    });
     if (ranges.size() > maxRanges) {
       return List.of();
     }
@@ -267,12 +266,11 @@ final class DeliveryCursor {
   List<DeliveryRange> takeAllSkipped(DueIndex index) {
     List<DeliveryRange> ranges = new ArrayList<>();
     if (skippedFrom < nextOffset) {
-      index.forEach(
-          entry -> {
-            if (isSkipped(entry)) {
-              DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, 0).appendTo(ranges);
-            }
-          });
+      index.forEach(entry -> {
+        if (isSkipped(entry)) {
+          DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, 0).appendTo(ranges);
+        }
+      });
     }
     skippedFrom = nextOffset;
     return withoutExcluded(ranges);
@@ -288,14 +286,13 @@ final class DeliveryCursor {
       return;
     }
     List<DeliveryRange> passed = new ArrayList<>();
-    index.forEach(
-        entry -> {
-          boolean isBehindCursor = skippedFrom <= entry.offset() && entry.offset() < nextOffset;
-          if (isBehindCursor && entry.isAfter(present) && !entry.isAfter(taken)) {
-            DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, entry.dueMs())
-                .appendTo(passed);
-          }
-        });
+    index.forEach(entry -> {
+      boolean isBehindCursor = skippedFrom <= entry.offset() && entry.offset() < nextOffset;
+      if (isBehindCursor && entry.isAfter(present) && !entry.isAfter(taken)) {
+        DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, entry.dueMs())
+            .appendTo(passed);
+      }
+    });
     excluded.addAll(passed);
     taken = present;
   }

@@ -196,12 +196,11 @@ final class DueIndex {
   List<Position> removeAmong(long[] offsets) {
     Predicate<Position> isAmong = entry -> Arrays.binarySearch(offsets, entry.offset()) >= 0;
     List<Position> removed = new ArrayList<>();
-    forEach(
-        entry -> {
-          if (isAmong.test(entry)) {
-            removed.add(entry);
-          }
-        });
+    forEach(entry -> {
+      if (isAmong.test(entry)) {
+        removed.add(entry);
+      }
+    });
     if (!removed.isEmpty()) {
       removeIf(MAX_DUE_MS, isAmong);
     }

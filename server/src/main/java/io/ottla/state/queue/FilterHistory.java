@@ -64,11 +64,10 @@ public record FilterHistory(long startOffset, @HeapBytes(SPAN_BYTES) List<Span> 
 
   private FilterHistory with(Span added) {
     List<Span> updated = new ArrayList<>(spans);
-    updated.removeIf(
-        span ->
-            span.filter().equals(added.filter())
-                && span.first() >= added.first()
-                && span.end() <= added.end());
+    updated.removeIf(span ->
+        span.filter().equals(added.filter())
+            && span.first() >= added.first()
+            && span.end() <= added.end());
     updated.add(added);
     updated.sort(Comparator.comparingLong(Span::end));
     FilterHistory history = new FilterHistory(startOffset, updated);

@@ -106,10 +106,8 @@ public final class JobHistory {
       if (entry.type() == type
           && matches.test(entry)
           && entries.subList(i, entries.size()).stream()
-              .noneMatch(
-                  later ->
-                      later.type() == Type.REDRIVEN
-                          && later.overlaps(entry.first(), entry.end()))) {
+              .noneMatch(later ->
+                  later.type() == Type.REDRIVEN && later.overlaps(entry.first(), entry.end()))) {
         return Optional.of(entry);
       }
     }

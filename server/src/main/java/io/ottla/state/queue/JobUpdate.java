@@ -42,10 +42,8 @@ final class JobUpdate {
   /** Returns the update, or empty if the job's state does not allow the command. */
   static Optional<JobUpdate> of(QueueView view, ChangeJob command) {
     return view.jobs(Optional.empty(), command.offset(), command.offset() + 1).jobs().stream()
-        .filter(
-            job ->
-                job.state().isWaiting()
-                    || (job.state() == JobState.DEAD && command.isCancellation()))
+        .filter(job ->
+            job.state().isWaiting() || (job.state() == JobState.DEAD && command.isCancellation()))
         .findFirst()
         .map(job -> new JobUpdate(view, command, job));
   }

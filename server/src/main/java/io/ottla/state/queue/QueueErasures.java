@@ -90,20 +90,19 @@ public final class QueueErasures {
       SortedMap<Long, JobCount> counts = new TreeMap<>();
       partitionKey
           .statesInPartition(states)
-          .forEach(
-              (key, state) -> {
-                long dead = state.dead.countAmong(offsets);
-                long unfinished =
-                    leasedAmong(state, offsets).size()
-                        + state.unleasedAndBlockedSets().stream()
-                            .mapToLong(s -> s.countAmong(offsets))
-                            .sum()
-                        + untakenAmong(key, state, offsets, examinedOffset(state)).size()
-                        - dead;
-                if (unfinished + dead > 0) {
-                  counts.put(key.sourceId(), new JobCount(unfinished, dead));
-                }
-              });
+          .forEach((key, state) -> {
+            long dead = state.dead.countAmong(offsets);
+            long unfinished =
+                leasedAmong(state, offsets).size()
+                    + state.unleasedAndBlockedSets().stream()
+                        .mapToLong(s -> s.countAmong(offsets))
+                        .sum()
+                    + untakenAmong(key, state, offsets, examinedOffset(state)).size()
+                    - dead;
+            if (unfinished + dead > 0) {
+              counts.put(key.sourceId(), new JobCount(unfinished, dead));
+            }
+          });
       return counts;
     }
   }
@@ -121,10 +120,8 @@ public final class QueueErasures {
     }
     DueIndex index = schedules.indexOf(key);
     return LongStream.of(offsets)
-        .filter(
-            offset ->
-                Resend.isUnfinished(state, index, offset)
-                    || state.dead.overlaps(offset, offset + 1));
+        .filter(offset ->
+            Resend.isUnfinished(state, index, offset) || state.dead.overlaps(offset, offset + 1));
   }
 
   /** Applies a {@link CancelErased}. Returns empty if the queue is not open. */

@@ -373,12 +373,11 @@ final class QueueMemory {
   private boolean evictFromLargest(
       EnumSet<Eviction> types, ToLongFunction<QueueState> sizeBytes, long maxQueues) {
     SortedMap<Long, List<QueueKey>> bySource = new TreeMap<>();
-    states.forEach(
-        (key, state) -> {
-          if (sizeBytes.applyAsLong(state) > 0) {
-            bySource.computeIfAbsent(key.sourceId(), _ -> new ArrayList<>()).add(key);
-          }
-        });
+    states.forEach((key, state) -> {
+      if (sizeBytes.applyAsLong(state) > 0) {
+        bySource.computeIfAbsent(key.sourceId(), _ -> new ArrayList<>()).add(key);
+      }
+    });
     List<EvictionCandidate> queues = new ArrayList<>();
     Map<Long, Long> bytesByOwner = new HashMap<>();
     for (List<QueueKey> partitions : bySource.values()) {

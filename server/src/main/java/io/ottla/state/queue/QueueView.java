@@ -149,9 +149,8 @@ public final class QueueView {
     }
     return unfinishedWithin(ack)
         .filter(range -> !holds(ack, range))
-        .anyMatch(
-            range ->
-                ack.type() != AckType.REJECT || !state.dead.overlaps(range.first(), range.end()));
+        .anyMatch(range ->
+            ack.type() != AckType.REJECT || !state.dead.overlaps(range.first(), range.end()));
   }
 
   /** A worker has a lease on an event that was never taken if a recovery has lost the take. */

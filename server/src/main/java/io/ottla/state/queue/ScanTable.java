@@ -259,10 +259,8 @@ public final class ScanTable {
     synchronized (lock) {
       return Optional.ofNullable(partitions.get(partitionKey))
           .filter(partition -> partition.examinedOffset > partition.nextOffset)
-          .map(
-              partition ->
-                  new ScanProgress(
-                      partition.revision, partition.nextOffset, partition.examinedOffset));
+          .map(partition ->
+              new ScanProgress(partition.revision, partition.nextOffset, partition.examinedOffset));
     }
   }
 

@@ -174,16 +174,15 @@ public final class ScheduleTable {
   public OptionalLong nextFreeableMs(long clockMs) {
     synchronized (lock) {
       LongStream.Builder times = LongStream.builder();
-      indexes.forEach(
-          (key, index) -> {
-            Position earliest = index.earliestAfter(Position.START, 0, NEVER);
-            if (earliest != null) {
-              long timeMs = Math.max(earliest.dueMs(), index.retainedUntilMs);
-              if (timeMs > clockMs || canFreeEarliest(key, clockMs)) {
-                times.add(timeMs);
-              }
-            }
-          });
+      indexes.forEach((key, index) -> {
+        Position earliest = index.earliestAfter(Position.START, 0, NEVER);
+        if (earliest != null) {
+          long timeMs = Math.max(earliest.dueMs(), index.retainedUntilMs);
+          if (timeMs > clockMs || canFreeEarliest(key, clockMs)) {
+            times.add(timeMs);
+          }
+        }
+      });
       return times.build().min();
     }
   }

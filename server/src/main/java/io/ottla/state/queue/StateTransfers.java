@@ -46,14 +46,13 @@ final class StateTransfers {
   /** Serializes a state, which must not share the scan position of its partition. */
   static List<RestoreState> toCommands(QueueState state, int chunkBytes) {
     byte[] bytes =
-        BinaryWriter.encode(
-            out -> {
-              state.writeTo(out);
-              out.putBoolean(state.scan != null);
-              if (state.scan != null) {
-                state.scan.writeTo(out);
-              }
-            });
+        BinaryWriter.encode(out -> {
+          state.writeTo(out);
+          out.putBoolean(state.scan != null);
+          if (state.scan != null) {
+            state.scan.writeTo(out);
+          }
+        });
     long heapBytes = state.heapBytes() - state.historyBytes();
     List<RestoreState> commands = new ArrayList<>();
     for (int position = 0; position < bytes.length; position += chunkBytes) {

@@ -139,9 +139,8 @@ public final class SchemaRegistry {
     Set<Integer> numbers = Set.copyOf(deletion.numbers());
     return referrersOf(deletion.subject(), numbers)
         .filter(other -> deletion.permanent() || !other.deleted())
-        .filter(
-            other ->
-                !other.subject().equals(deletion.subject()) || !numbers.contains(other.number()))
+        .filter(other ->
+            !other.subject().equals(deletion.subject()) || !numbers.contains(other.number()))
         .findFirst();
   }
 

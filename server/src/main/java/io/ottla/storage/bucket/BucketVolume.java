@@ -32,18 +32,14 @@ public record BucketVolume(Path directory, Path root) {
    * @param backups the subdirectories that this deployment has written to its bucket
    */
   public Optional<String> findObjection(Collection<String> backups) throws IOException {
-    return StoreThreads.call(
-        () ->
-            describeMissingMount()
-                .or(
-                    () ->
-                        backups.stream()
-                            .filter(backup -> !Files.isDirectory(directory.resolve(backup)))
-                            .findFirst()
-                            .map(
-                                backup ->
-                                    "it lacks %s, the backup of a cluster of this server"
-                                        .formatted(backup))));
+    return StoreThreads.call(() ->
+        describeMissingMount()
+            .or(() ->
+                backups.stream()
+                    .filter(backup -> !Files.isDirectory(directory.resolve(backup)))
+                    .findFirst()
+                    .map(backup ->
+                        "it lacks %s, the backup of a cluster of this server".formatted(backup))));
   }
 
   /** Returns why the directory may be a poor place for a backup, if it may. */
@@ -116,9 +112,8 @@ public record BucketVolume(Path directory, Path root) {
   private static String unescape(String field) {
     return OCTAL_ESCAPE
         .matcher(field)
-        .replaceAll(
-            match ->
-                Matcher.quoteReplacement(Character.toString(Integer.parseInt(match.group(1), 8))));
+        .replaceAll(match ->
+            Matcher.quoteReplacement(Character.toString(Integer.parseInt(match.group(1), 8))));
   }
 
   private static Path resolveLinks(Path path) throws IOException {

@@ -110,11 +110,10 @@ public final class RetryingStore implements ObjectStore {
 
   @Override
   public void replace(String key, Content content) throws IOException {
-    retry(
-        () -> {
-          store.replace(key, content);
-          return key;
-        });
+    retry(() -> {
+      store.replace(key, content);
+      return key;
+    });
   }
 
   @Override
@@ -143,11 +142,10 @@ public final class RetryingStore implements ObjectStore {
 
   @Override
   public void delete(String key) throws IOException {
-    retry(
-        () -> {
-          store.delete(key);
-          return key;
-        });
+    retry(() -> {
+      store.delete(key);
+      return key;
+    });
   }
 
   @Override
@@ -180,21 +178,20 @@ public final class RetryingStore implements ObjectStore {
 
     @Override
     int readSome(byte[] target, int offset, int length) throws IOException {
-      return retry(
-          () -> {
-            InputStream in = body == null ? openRest() : body;
-            body = in;
-            try {
-              int count = in.read(target, offset, length);
-              positionBytes += Math.max(0, count);
-              return count;
-            } catch (BucketException e) {
-              body = null;
-              try (in) {
-                throw e;
-              }
-            }
-          });
+      return retry(() -> {
+        InputStream in = body == null ? openRest() : body;
+        body = in;
+        try {
+          int count = in.read(target, offset, length);
+          positionBytes += Math.max(0, count);
+          return count;
+        } catch (BucketException e) {
+          body = null;
+          try (in) {
+            throw e;
+          }
+        }
+      });
     }
 
     private InputStream openRest() throws IOException {

@@ -275,10 +275,9 @@ final class S3Store implements ObjectStore {
             "list objects",
             () ->
                 client().listObjectsV2Paginator(request.build()).contents().stream()
-                    .map(
-                        object ->
-                            new ObjectInfo(
-                                object.key().substring(url.prefix().length()), object.size()))
+                    .map(object ->
+                        new ObjectInfo(
+                            object.key().substring(url.prefix().length()), object.size()))
                     .filter(object -> ObjectKeys.isValid(object.key()))
                     .limit(checkedKeys)
                     .toList());
@@ -308,11 +307,10 @@ final class S3Store implements ObjectStore {
             "list objects",
             () ->
                 client().listObjectsV2Paginator(request).commonPrefixes().stream()
-                    .map(
-                        common ->
-                            common
-                                .prefix()
-                                .substring(request.prefix().length(), common.prefix().length() - 1))
+                    .map(common ->
+                        common
+                            .prefix()
+                            .substring(request.prefix().length(), common.prefix().length() - 1))
                     .filter(ObjectKeys::isValid)
                     .limit(MAX_DIRECTORIES + 1)
                     .toList());

@@ -51,12 +51,11 @@ final class TableWriter {
     table
         .rows()
         .apply(current)
-        .forEach(
-            (key, row) -> {
-              if (!desiredRows.containsKey(key)) {
-                keys.add(table.values().apply(row).subList(0, table.keyColumnCount()));
-              }
-            });
+        .forEach((key, row) -> {
+          if (!desiredRows.containsKey(key)) {
+            keys.add(table.values().apply(row).subList(0, table.keyColumnCount()));
+          }
+        });
     execute(table.deleteSql(), keys);
   }
 
@@ -67,12 +66,11 @@ final class TableWriter {
     table
         .rows()
         .apply(desired)
-        .forEach(
-            (key, row) -> {
-              if (!row.equals(currentRows.get(key))) {
-                changed.add(table.values().apply(row));
-              }
-            });
+        .forEach((key, row) -> {
+          if (!row.equals(currentRows.get(key))) {
+            changed.add(table.values().apply(row));
+          }
+        });
     upsert(table, changed);
   }
 

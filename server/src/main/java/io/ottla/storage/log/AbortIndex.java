@@ -227,9 +227,8 @@ final class AbortIndex implements AutoCloseable {
       return entries;
     }
     return repair(position, source)
-        .orElseThrow(
-            () ->
-                new CorruptBatchException(CHECKSUM_MISMATCH).withLocation(handle.path(), position));
+        .orElseThrow(() ->
+            new CorruptBatchException(CHECKSUM_MISMATCH).withLocation(handle.path(), position));
   }
 
   /** Overwrites the entries at a position with another replica's, and returns them. */

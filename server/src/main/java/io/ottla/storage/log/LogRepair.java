@@ -274,33 +274,32 @@ public final class LogRepair {
       Segment segment, ScrubCursor start, long maxBytes, ScrubCounters counters)
       throws IOException {
     SegmentChecker checker = new SegmentChecker(segment, batchVerifier);
-    return segment.withFile(
-        file -> {
-          SegmentVerifier verifier =
-              checker.verifierAt(file, start.position().positionBytes(), start.offset());
-          long lastRepairPosition = -1;
-          while (verifier.next()) {
-            counters.bytesRead += verifier.nextPositionBytes() - verifier.positionBytes();
-            if (!verifier.isIntact()) {
-              boolean isNew = verifier.positionBytes() != lastRepairPosition;
-              counters.corruptCount += isNew ? 1 : 0;
-              recordCorruption(verifier.corruptRange());
-              if (isNew && repairRange(segment, verifier.corruptRange())) {
-                counters.repairedCount++;
-                lastRepairPosition = verifier.positionBytes();
-                verifier = checker.verifierAt(file, verifier.positionBytes(), verifier.offset());
-              }
-            } else if (counters.bytesRead >= maxBytes) {
-              BatchPosition next =
-                  new BatchPosition(
-                      start.position().segmentBaseOffset(),
-                      start.position().compactions(),
-                      verifier.nextPositionBytes());
-              return Optional.of(new ScrubCursor(next, verifier.nextOffset()));
-            }
+    return segment.withFile(file -> {
+      SegmentVerifier verifier =
+          checker.verifierAt(file, start.position().positionBytes(), start.offset());
+      long lastRepairPosition = -1;
+      while (verifier.next()) {
+        counters.bytesRead += verifier.nextPositionBytes() - verifier.positionBytes();
+        if (!verifier.isIntact()) {
+          boolean isNew = verifier.positionBytes() != lastRepairPosition;
+          counters.corruptCount += isNew ? 1 : 0;
+          recordCorruption(verifier.corruptRange());
+          if (isNew && repairRange(segment, verifier.corruptRange())) {
+            counters.repairedCount++;
+            lastRepairPosition = verifier.positionBytes();
+            verifier = checker.verifierAt(file, verifier.positionBytes(), verifier.offset());
           }
-          return Optional.empty();
-        });
+        } else if (counters.bytesRead >= maxBytes) {
+          BatchPosition next =
+              new BatchPosition(
+                  start.position().segmentBaseOffset(),
+                  start.position().compactions(),
+                  verifier.nextPositionBytes());
+          return Optional.of(new ScrubCursor(next, verifier.nextOffset()));
+        }
+      }
+      return Optional.empty();
+    });
   }
 
   /** Returns a verifier for the log's current epochs and start offset. */

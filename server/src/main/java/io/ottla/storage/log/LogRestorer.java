@@ -93,10 +93,8 @@ final class LogRestorer {
           name.endsWith(SegmentNames.ABORT_INDEX_SUFFIX)
               ? retainedAbortIndexes.contains(name)
               : SegmentNames.stem(path)
-                  .map(
-                      stem ->
-                          retainedStems.contains(stem)
-                              && !name.endsWith(SegmentNames.PARTIAL_SUFFIX))
+                  .map(stem ->
+                      retainedStems.contains(stem) && !name.endsWith(SegmentNames.PARTIAL_SUFFIX))
                   .orElse(true);
       if (isRetained) {
         remainingFiles.put(name, path);

@@ -69,12 +69,11 @@ public final class LogTiering {
   public List<Offloaded> offloadedSegments() {
     return log.currentSegments().stream()
         .filter(Segment::isRemote)
-        .map(
-            segment ->
-                new Offloaded(
-                    segment.remoteObject().orElseThrow(),
-                    Math.max(segment.baseOffset(), log.startOffset()),
-                    segment.nextOffset()))
+        .map(segment ->
+            new Offloaded(
+                segment.remoteObject().orElseThrow(),
+                Math.max(segment.baseOffset(), log.startOffset()),
+                segment.nextOffset()))
         .toList();
   }
 

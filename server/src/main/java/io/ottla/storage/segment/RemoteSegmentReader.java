@@ -26,9 +26,8 @@ final class RemoteSegmentReader {
       Caffeine.newBuilder()
           .executor(Runnable::run)
           .maximumWeight(CacheBudget.REMOTE_INDEXES.bytes())
-          .weigher(
-              (RemoteSegmentReader _, SegmentIndexes indexes) ->
-                  Segment.HEAP_BYTES + indexes.heapBytes())
+          .weigher((RemoteSegmentReader _, SegmentIndexes indexes) ->
+              Segment.HEAP_BYTES + indexes.heapBytes())
           .weakKeys()
           .softValues()
           .build();

@@ -345,20 +345,19 @@ public final class Segment {
 
   /** Runs an operation. If the indexes turn out to be corrupt, rebuilds them and repeats it. */
   <T> T withIndexes(IndexedOperation<T> operation) throws IOException {
-    return withFile(
-        file -> {
-          try {
-            return operation.apply(file, openIndexes(file));
-          } catch (CorruptIndexException cause) {
-            SegmentIndexes partial = partialIndexes;
-            try {
-              return operation.apply(file, partial != null ? partial : rebuildIndexes(file, cause));
-            } catch (CorruptIndexException e) {
-              partialIndexes = null;
-              return operation.apply(file, SegmentIndexes.NONE);
-            }
-          }
-        });
+    return withFile(file -> {
+      try {
+        return operation.apply(file, openIndexes(file));
+      } catch (CorruptIndexException cause) {
+        SegmentIndexes partial = partialIndexes;
+        try {
+          return operation.apply(file, partial != null ? partial : rebuildIndexes(file, cause));
+        } catch (CorruptIndexException e) {
+          partialIndexes = null;
+          return operation.apply(file, SegmentIndexes.NONE);
+        }
+      }
+    });
   }
 
   private SegmentIndexes openIndexes(DiskFile file) throws IOException {

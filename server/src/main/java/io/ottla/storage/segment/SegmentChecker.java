@@ -60,31 +60,29 @@ public final class SegmentChecker {
    * position.
    */
   public List<CorruptRange> corruptRangesUpTo(long positionBytes) throws IOException {
-    return segment.withIndexes(
-        (file, indexes) -> {
-          List<CorruptRange> corruptRanges = new ArrayList<>();
-          SegmentVerifier verifier = verifierBefore(file, indexes.offsets(), positionBytes);
-          while (verifier.next() && verifier.positionBytes() <= positionBytes) {
-            if (!verifier.isIntact()) {
-              corruptRanges.add(verifier.corruptRange());
-            }
-          }
-          return corruptRanges;
-        });
+    return segment.withIndexes((file, indexes) -> {
+      List<CorruptRange> corruptRanges = new ArrayList<>();
+      SegmentVerifier verifier = verifierBefore(file, indexes.offsets(), positionBytes);
+      while (verifier.next() && verifier.positionBytes() <= positionBytes) {
+        if (!verifier.isIntact()) {
+          corruptRanges.add(verifier.corruptRange());
+        }
+      }
+      return corruptRanges;
+    });
   }
 
   /** Returns a copy of the intact batch that starts at a position, or empty if there is none. */
   public Optional<ByteBuffer> batchAt(long positionBytes) throws IOException {
-    return segment.withIndexes(
-        (file, indexes) -> {
-          SegmentVerifier verifier = verifierBefore(file, indexes.offsets(), positionBytes);
-          while (verifier.next() && verifier.positionBytes() <= positionBytes) {
-            if (verifier.positionBytes() == positionBytes && verifier.isIntact()) {
-              return Optional.of(copy(verifier.batch()));
-            }
-          }
-          return Optional.empty();
-        });
+    return segment.withIndexes((file, indexes) -> {
+      SegmentVerifier verifier = verifierBefore(file, indexes.offsets(), positionBytes);
+      while (verifier.next() && verifier.positionBytes() <= positionBytes) {
+        if (verifier.positionBytes() == positionBytes && verifier.isIntact()) {
+          return Optional.of(copy(verifier.batch()));
+        }
+      }
+      return Optional.empty();
+    });
   }
 
   /**
@@ -93,23 +91,22 @@ public final class SegmentChecker {
    * @throws CorruptBatchException if the offset is in a corrupt range
    */
   public ByteBuffer batchContaining(long offset) throws IOException {
-    return segment.withIndexes(
-        (file, indexes) -> {
-          SparseIndex.Entry entry =
-              indexes.offsets().floorByKey(offset - bounds.summary().baseOffset());
-          SegmentVerifier verifier =
-              verifierBefore(file, indexes.offsets(), entry == null ? 0 : entry.value());
-          while (verifier.next()) {
-            if (verifier.nextOffset() > offset) {
-              if (verifier.isIntact()) {
-                return copy(verifier.batch());
-              }
-              throw verifier.corruptRange().toException();
-            }
+    return segment.withIndexes((file, indexes) -> {
+      SparseIndex.Entry entry =
+          indexes.offsets().floorByKey(offset - bounds.summary().baseOffset());
+      SegmentVerifier verifier =
+          verifierBefore(file, indexes.offsets(), entry == null ? 0 : entry.value());
+      while (verifier.next()) {
+        if (verifier.nextOffset() > offset) {
+          if (verifier.isIntact()) {
+            return copy(verifier.batch());
           }
-          throw new CorruptBatchException("no batch contains the offset")
-              .withLocation(segment.path(), bounds.sizeBytes());
-        });
+          throw verifier.corruptRange().toException();
+        }
+      }
+      throw new CorruptBatchException("no batch contains the offset")
+          .withLocation(segment.path(), bounds.sizeBytes());
+    });
   }
 
   /**
@@ -118,21 +115,19 @@ public final class SegmentChecker {
   public SegmentDigest digest(long sizeBytes) throws IOException {
     MessageDigest digest = sha256();
     List<CorruptRange> corruptRanges = new ArrayList<>();
-    return segment.withFile(
-        file -> {
-          SegmentVerifier verifier = verifierAt(file, 0, bounds.summary().baseOffset());
-          while (verifier.next() && verifier.positionBytes() < sizeBytes) {
-            if (verifier.isIntact()) {
-              digest.update(verifier.batch().bytes());
-            } else {
-              corruptRanges.add(verifier.corruptRange());
-              long endBytes = Math.min(sizeBytes, verifier.nextPositionBytes());
-              digestRange(digest, file, verifier.positionBytes(), endBytes);
-            }
-          }
-          return new SegmentDigest(
-              HexFormat.of().formatHex(digest.digest()), sizeBytes, corruptRanges);
-        });
+    return segment.withFile(file -> {
+      SegmentVerifier verifier = verifierAt(file, 0, bounds.summary().baseOffset());
+      while (verifier.next() && verifier.positionBytes() < sizeBytes) {
+        if (verifier.isIntact()) {
+          digest.update(verifier.batch().bytes());
+        } else {
+          corruptRanges.add(verifier.corruptRange());
+          long endBytes = Math.min(sizeBytes, verifier.nextPositionBytes());
+          digestRange(digest, file, verifier.positionBytes(), endBytes);
+        }
+      }
+      return new SegmentDigest(HexFormat.of().formatHex(digest.digest()), sizeBytes, corruptRanges);
+    });
   }
 
   private static void digestRange(

@@ -14,10 +14,9 @@ public record SegmentSizes(Segment segment) {
     if (segment.isRemote()) {
       return sizeBytes;
     }
-    return segment.withIndexes(
-        (_, indexes) -> {
-          SparseIndex.Entry entry = indexes.offsets().floorByKey(offset - segment.baseOffset());
-          return entry == null ? sizeBytes : Math.max(0, sizeBytes - entry.value());
-        });
+    return segment.withIndexes((_, indexes) -> {
+      SparseIndex.Entry entry = indexes.offsets().floorByKey(offset - segment.baseOffset());
+      return entry == null ? sizeBytes : Math.max(0, sizeBytes - entry.value());
+    });
   }
 }

@@ -229,12 +229,11 @@ final class SparseIndex {
   /** Removes whatever the file has after the entries of this index. */
   void truncateFile() throws IOException {
     file()
-        .write(
-            opened -> {
-              if (opened.sizeBytes() > positionOf(count())) {
-                opened.truncate(positionOf(count()));
-              }
-            });
+        .write(opened -> {
+          if (opened.sizeBytes() > positionOf(count())) {
+            opened.truncate(positionOf(count()));
+          }
+        });
   }
 
   /**

@@ -62,15 +62,14 @@ class LongPollPacerTest {
 
   @Test
   void failedReadDoesNotOverlapLaterOnes() {
-    assertThatThrownBy(
-            () ->
-                pacer.pace(
-                    WAIT,
-                    100,
-                    () -> 0,
-                    () -> {
-                      throw new IllegalStateException("failed");
-                    }))
+    assertThatThrownBy(() ->
+            pacer.pace(
+                WAIT,
+                100,
+                () -> 0,
+                () -> {
+                  throw new IllegalStateException("failed");
+                }))
         .hasMessage("failed");
 
     overlap(1, 5);

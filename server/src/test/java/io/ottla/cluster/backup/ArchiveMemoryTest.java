@@ -154,10 +154,9 @@ class ArchiveMemoryTest {
       for (int i = 0; i < 5_000; i++) {
         var files =
             segments(2).stream()
-                .map(
-                    object ->
-                        new Snapshot.StoredFile(
-                            "0".repeat(20) + ".log", 1 << 27, 1L << 40, false, object))
+                .map(object ->
+                    new Snapshot.StoredFile(
+                        "0".repeat(20) + ".log", 1 << 27, 1L << 40, false, object))
                 .toList();
         partitions.add(
             new Snapshot.StoredPartition(ID, i, "topics/t-" + i, "m".repeat(130), files));

@@ -352,17 +352,16 @@ class BackupModelTest {
               newest.mark(),
               newest.restores() + 1,
               chosen.cut());
-      delayed.add(
-          () -> {
-            if (create(takeOver)) {
-              servers[1 - running] =
-                  new Server(
-                      chosen.cut().replayed(),
-                      chosen.cut().offloaded(),
-                      Set.of(takeOver.writer()),
-                      takeOver.restores());
-            }
-          });
+      delayed.add(() -> {
+        if (create(takeOver)) {
+          servers[1 - running] =
+              new Server(
+                  chosen.cut().replayed(),
+                  chosen.cut().offloaded(),
+                  Set.of(takeOver.writer()),
+                  takeOver.restores());
+        }
+      });
     }
 
     private void collect(Server server) {
@@ -391,11 +390,10 @@ class BackupModelTest {
               .filter(point -> passes(Rule.KEEP_FIRST_RESTORE_POINTS, !point.isFirst()))
               .map(Point::number)
               .toList();
-      delayed.add(
-          () -> {
-            objects.removeAll(garbage);
-            expired.forEach(restorePoints::remove);
-          });
+      delayed.add(() -> {
+        objects.removeAll(garbage);
+        expired.forEach(restorePoints::remove);
+      });
     }
 
     private void checkRetainedPoints() {

@@ -21,11 +21,10 @@ class UnreachableNodeTest {
 
   private static void awaitState(ClusterArchiver archiver, State state) {
     await()
-        .untilAsserted(
-            () -> {
-              archiver.wakeUp();
-              assertThat(archiver.status().state()).isEqualTo(state);
-            });
+        .untilAsserted(() -> {
+          archiver.wakeUp();
+          assertThat(archiver.status().state()).isEqualTo(state);
+        });
   }
 
   @Test

@@ -121,14 +121,13 @@ class MaintenanceCostTest {
   /** The first run of a task in each term reads all partitions, so this waits for a later one. */
   private void awaitReadsPerAppend(Runnable task, int expected) {
     await()
-        .untilAsserted(
-            () -> {
-              reads.set(0);
-              submit(new DataCommand.Append(topicId, 0, Logs.batch(0, "x"), Optional.empty()));
-              task.run();
-              task.run();
-              assertThat(reads).hasValue(expected);
-            });
+        .untilAsserted(() -> {
+          reads.set(0);
+          submit(new DataCommand.Append(topicId, 0, Logs.batch(0, "x"), Optional.empty()));
+          task.run();
+          task.run();
+          assertThat(reads).hasValue(expected);
+        });
   }
 
   private LeaderReplica leader() {

@@ -70,12 +70,11 @@ class ProducerStateEvictionTest {
     cluster = deployment.deployment().onlineClusters().getFirst();
     eviction = new ProducerStateEviction(cluster, cluster.clock());
     await()
-        .until(
-            () ->
-                TestDeployment.awaitLeaderReplica(cluster.dataGroup(1))
-                        .limits()
-                        .of(StateKind.KAFKA_PRODUCER_STATE)
-                    < memory.stateBytes());
+        .until(() ->
+            TestDeployment.awaitLeaderReplica(cluster.dataGroup(1))
+                    .limits()
+                    .of(StateKind.KAFKA_PRODUCER_STATE)
+                < memory.stateBytes());
     eviction.sweep();
   }
 

@@ -230,11 +230,10 @@ class SegmentCorruptionTest {
               () -> true,
               new ScrubThrottler(1 << 30));
       await()
-          .until(
-              () -> {
-                scrubber.step();
-                return scrubber.stats().bytes() >= intact.length;
-              });
+          .until(() -> {
+            scrubber.step();
+            return scrubber.stats().bytes() >= intact.length;
+          });
 
       assertThat(Files.readAllBytes(segmentFile(follower))).isEqualTo(intact);
     }
@@ -280,11 +279,10 @@ class SegmentCorruptionTest {
       flipBit(segmentFile(2), intact.length - 10);
 
       await()
-          .untilAsserted(
-              () -> {
-                var _ = checkTopic(deployment);
-                assertThat(Files.readAllBytes(segmentFile(2))).isEqualTo(intact);
-              });
+          .untilAsserted(() -> {
+            var _ = checkTopic(deployment);
+            assertThat(Files.readAllBytes(segmentFile(2))).isEqualTo(intact);
+          });
     }
   }
 
@@ -503,12 +501,11 @@ class SegmentCorruptionTest {
   /** Waits until the broker's replica contains all acknowledged events. */
   private void awaitReplica(TestDeployment deployment, int broker) {
     await()
-        .until(
-            () ->
-                reader(deployment, broker)
-                    .flatMap(reader -> reader.offsets(topic(deployment).id(), 0))
-                    .filter(offsets -> offsets.logEndOffset() == acked.size())
-                    .isPresent());
+        .until(() ->
+            reader(deployment, broker)
+                .flatMap(reader -> reader.offsets(topic(deployment).id(), 0))
+                .filter(offsets -> offsets.logEndOffset() == acked.size())
+                .isPresent());
   }
 
   /** Waits until all three replicas have caught up. Call this before modifying their files. */

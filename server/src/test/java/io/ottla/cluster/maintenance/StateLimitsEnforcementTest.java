@@ -233,12 +233,11 @@ class StateLimitsEnforcementTest {
       List<Long> consumerIds = new ArrayList<>();
 
       ServiceError error =
-          errorOf(
-              () -> {
-                while (consumerIds.size() <= 50) {
-                  consumerIds.add(createConsumer(consumerService).consumerId());
-                }
-              });
+          errorOf(() -> {
+            while (consumerIds.size() <= 50) {
+              consumerIds.add(createConsumer(consumerService).consumerId());
+            }
+          });
 
       assertThat(consumerIds).hasSizeBetween(2, 10);
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_GROUPS);

@@ -90,12 +90,11 @@ final class AckedEvents {
    */
   void acceptLoss(TestDeployment deployment, int maxLost) {
     await()
-        .untilAsserted(
-            () -> {
-              Map<String, String> readable = readAll(deployment);
-              assertThat(acked).containsAllEntriesOf(readable);
-              assertThat(acked.size() - readable.size()).isLessThanOrEqualTo(maxLost);
-            });
+        .untilAsserted(() -> {
+          Map<String, String> readable = readAll(deployment);
+          assertThat(acked).containsAllEntriesOf(readable);
+          assertThat(acked.size() - readable.size()).isLessThanOrEqualTo(maxLost);
+        });
     acked.keySet().retainAll(readAll(deployment).keySet());
   }
 
@@ -142,21 +141,20 @@ final class AckedEvents {
     Cluster cluster = deployment.deployment().find(clusterName).orElseThrow();
     int groups = cluster.dataGroups().size();
     await()
-        .until(
-            () -> {
-              for (int group = 0; group <= groups; group++) {
-                int number = group;
-                if (!cluster
-                    .brokers()
-                    .get(broker - 1)
-                    .raft()
-                    .map(raft -> raft.status(number).upToDate())
-                    .orElse(false)) {
-                  return false;
-                }
-              }
-              return true;
-            });
+        .until(() -> {
+          for (int group = 0; group <= groups; group++) {
+            int number = group;
+            if (!cluster
+                .brokers()
+                .get(broker - 1)
+                .raft()
+                .map(raft -> raft.status(number).upToDate())
+                .orElse(false)) {
+              return false;
+            }
+          }
+          return true;
+        });
   }
 
   static void copyTree(Path from, Path to) throws IOException {

@@ -103,15 +103,10 @@ class AlterTopicTest {
       }
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          leaderReplica(deployment)
-                              .reader()
-                              .logInfo(id, 0)
-                              .orElseThrow()
-                              .sizeBytes())
-                      .isBetween(1_000_000L, 1_300_000L));
+          .untilAsserted(() ->
+              assertThat(
+                      leaderReplica(deployment).reader().logInfo(id, 0).orElseThrow().sizeBytes())
+                  .isBetween(1_000_000L, 1_300_000L));
     }
   }
 

@@ -161,16 +161,15 @@ public final class ClientHeap {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (long id : ids) {
         permits.acquire();
-        executor.execute(
-            () -> {
-              try {
-                if (call.run(id) instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-                  errorCounts.get(error.code()).incrementAndGet();
-                }
-              } finally {
-                permits.release();
-              }
-            });
+        executor.execute(() -> {
+          try {
+            if (call.run(id) instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+              errorCounts.get(error.code()).incrementAndGet();
+            }
+          } finally {
+            permits.release();
+          }
+        });
       }
     }
   }

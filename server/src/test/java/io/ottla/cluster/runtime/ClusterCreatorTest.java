@@ -30,16 +30,14 @@ class ClusterCreatorTest {
 
       server
           .deployment()
-          .withProvisioningLock(
-              () -> {
-                creator.register(main, nodes, OptionalInt.empty(), Optional.empty());
+          .withProvisioningLock(() -> {
+            creator.register(main, nodes, OptionalInt.empty(), Optional.empty());
 
-                assertThat(
-                        CompletableFuture.runAsync(
-                            () -> creator.ensureCluster(Optional.empty()),
-                            Thread::startVirtualThread))
-                    .succeedsWithin(HangTimeout.DURATION);
-              });
+            assertThat(
+                    CompletableFuture.runAsync(
+                        () -> creator.ensureCluster(Optional.empty()), Thread::startVirtualThread))
+                .succeedsWithin(HangTimeout.DURATION);
+          });
     }
   }
 
@@ -48,13 +46,11 @@ class ClusterCreatorTest {
   void clusterIsNotMarkedReadyBeforeItsJournalsExist() throws IOException {
     var disk = new FaultInjectingDisk();
     List<Path> operationsWithoutJournals = new CopyOnWriteArrayList<>();
-    disk.setFault(
-        (_, path) -> {
-          if (isMarkedReady()
-              && new SystemDisk().list(data.resolve("c1/broker-1/raft")).isEmpty()) {
-            operationsWithoutJournals.add(path);
-          }
-        });
+    disk.setFault((_, path) -> {
+      if (isMarkedReady() && new SystemDisk().list(data.resolve("c1/broker-1/raft")).isEmpty()) {
+        operationsWithoutJournals.add(path);
+      }
+    });
 
     try (var server = TestDeployment.open(TestDeployment.config(disk, data))) {
       server.createCluster("c1", 1);

@@ -35,13 +35,12 @@ class ClusterDeletionTest {
   void deletionThatFailsToStartLeavesClusterIntact() throws IOException {
     try (var deployment = openWithData()) {
       boolean[] failed = {false};
-      disk.setFault(
-          (operation, path) -> {
-            if (operation == Operation.WRITE && path.endsWith("cluster.copy") && !failed[0]) {
-              failed[0] = true;
-              throw new IOException("No space left on device");
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (operation == Operation.WRITE && path.endsWith("cluster.copy") && !failed[0]) {
+          failed[0] = true;
+          throw new IOException("No space left on device");
+        }
+      });
 
       assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
           .isInstanceOf(UncheckedIOException.class);
@@ -60,12 +59,11 @@ class ClusterDeletionTest {
   @Test
   void partialDeletionIsReportedAndCanBeRetried() throws IOException {
     try (var deployment = openWithData()) {
-      disk.setFault(
-          (operation, path) -> {
-            if (operation == Operation.WRITE && path.endsWith("deployment.json")) {
-              throw new IOException("No space left on device");
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (operation == Operation.WRITE && path.endsWith("deployment.json")) {
+          throw new IOException("No space left on device");
+        }
+      });
       var clusters = new Clusters(deployment.deployment());
 
       assertThatThrownBy(() -> clusters.delete("c1", false))
@@ -75,9 +73,8 @@ class ClusterDeletionTest {
               new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
                   .offlineClusters())
           .singleElement()
-          .satisfies(
-              offline ->
-                  assertThat(offline.state()).isEqualTo(OfflineCluster.OfflineState.DELETING));
+          .satisfies(offline ->
+              assertThat(offline.state()).isEqualTo(OfflineCluster.OfflineState.DELETING));
 
       disk.setFault((operation, path) -> {});
       clusters.delete("c1", false);
@@ -93,12 +90,11 @@ class ClusterDeletionTest {
   @Test
   void nextStartupCompletesPartialDeletion() throws IOException {
     try (var deployment = openWithData()) {
-      disk.setFault(
-          (operation, path) -> {
-            if (operation == Operation.WRITE && path.endsWith("deployment.json")) {
-              throw new IOException("No space left on device");
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (operation == Operation.WRITE && path.endsWith("deployment.json")) {
+          throw new IOException("No space left on device");
+        }
+      });
       assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
           .isInstanceOf(UncheckedIOException.class);
     }
@@ -116,12 +112,11 @@ class ClusterDeletionTest {
   @Test
   void partialCreationIsCleanedUpOnlyByNextStartup() throws IOException {
     try (var deployment = openWithData()) {
-      disk.setFault(
-          (operation, path) -> {
-            if (operation == Operation.WRITE && path.endsWith("c2/broker-1/broker.json")) {
-              throw new IOException("No space left on device");
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (operation == Operation.WRITE && path.endsWith("c2/broker-1/broker.json")) {
+          throw new IOException("No space left on device");
+        }
+      });
       assertThatThrownBy(() -> deployment.createCluster("c2", 1))
           .isInstanceOf(UncheckedIOException.class);
       assertThat(data.resolve("c2/cluster.json")).exists();

@@ -31,23 +31,21 @@ class ClusterShutdownTest {
       clusters.stopBroker("c1", 2, StopMode.CLEAN);
       Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       Path directory = cluster.brokers().get(1).directory();
-      disk.setFault(
-          (operation, path) -> {
-            if (operation == Operation.LIST && path.startsWith(directory)) {
-              startupBlocked.countDown();
-              awaitQuietly(resumeStartup);
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (operation == Operation.LIST && path.startsWith(directory)) {
+          startupBlocked.countDown();
+          awaitQuietly(resumeStartup);
+        }
+      });
       var startup = CompletableFuture.supplyAsync(() -> clusters.startBroker("c1", 2));
       awaitQuietly(startupBlocked);
 
       Thread closer = Thread.ofPlatform().start(cluster::close);
       await()
-          .until(
-              () ->
-                  closer.getState() == Thread.State.TERMINATED
-                      || cluster.brokers().getFirst().state() == BrokerState.STOPPED
-                      || closer.getState() == Thread.State.WAITING);
+          .until(() ->
+              closer.getState() == Thread.State.TERMINATED
+                  || cluster.brokers().getFirst().state() == BrokerState.STOPPED
+                  || closer.getState() == Thread.State.WAITING);
       resumeStartup.countDown();
       startup.handle((result, failure) -> result).join();
 

@@ -192,10 +192,9 @@ class ContinuousBackupTest {
       assertThat(next.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, next);
       assertThat(
-              errorOf(
-                      () ->
-                          new Clusters(empty.deployment())
-                              .create(TestDeployment.clusterRequest("c", 1)))
+              errorOf(() ->
+                      new Clusters(empty.deployment())
+                          .create(TestDeployment.clusterRequest("c", 1)))
                   .detail())
           .contains("ottla restore c");
 

@@ -144,10 +144,9 @@ class DeploymentTest {
     Files.writeString(data.resolve("photos/cat.txt"), "cat");
     try (var deployment = TestDeployment.open(data)) {
       ServiceError error =
-          errorOf(
-              () ->
-                  new Clusters(deployment.deployment())
-                      .create(TestDeployment.clusterRequest("photos", 1)));
+          errorOf(() ->
+              new Clusters(deployment.deployment())
+                  .create(TestDeployment.clusterRequest("photos", 1)));
 
       assertThat(error.code()).isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
       assertThat(data.resolve("photos/cat.txt")).hasContent("cat");
@@ -298,11 +297,10 @@ class DeploymentTest {
     Deployment first = Deployment.open(TestDeployment.config(data), Optional::empty);
     ClusterIdentity identity =
         first.creator().preview(Optional.empty()).orElseThrow().identity().orElseThrow();
-    first.underProvisioningLock(
-        () ->
-            first
-                .creator()
-                .register(identity, List.of(1, 1, 1), OptionalInt.empty(), Optional.empty()));
+    first.underProvisioningLock(() ->
+        first
+            .creator()
+            .register(identity, List.of(1, 1, 1), OptionalInt.empty(), Optional.empty()));
     assertThat(new Readiness(first).reasonsNotReady())
         .as("a creation does not make the server unready")
         .isEmpty();

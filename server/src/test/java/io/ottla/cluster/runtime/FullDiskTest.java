@@ -99,10 +99,9 @@ class FullDiskTest {
               errorOf(() -> new Topics(deployment.deployment()).create(topicRequest("new"))).code())
           .isEqualTo(ErrorCode.DISK_FULL);
       assertThat(
-              errorOf(
-                      () ->
-                          new Clusters(deployment.deployment())
-                              .create(TestDeployment.clusterRequest("c2", 3)))
+              errorOf(() ->
+                      new Clusters(deployment.deployment())
+                          .create(TestDeployment.clusterRequest("c2", 3)))
                   .code())
           .isEqualTo(ErrorCode.DISK_FULL);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
@@ -204,25 +203,22 @@ class FullDiskTest {
       deployment.createTopic("t", 3);
       publish(deployment, 5);
       Path faultyDirectory = cluster(deployment).brokers().getFirst().directory();
-      disk.setFault(
-          (operation, path) -> {
-            if (operation == Operation.WRITE && path.startsWith(faultyDirectory)) {
-              throw new IOException("Input/output error");
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (operation == Operation.WRITE && path.startsWith(faultyDirectory)) {
+          throw new IOException("Input/output error");
+        }
+      });
       await()
-          .until(
-              () -> {
-                publishIgnoringErrors(deployment);
-                return states(deployment).getFirst() == BrokerState.FAILED;
-              });
+          .until(() -> {
+            publishIgnoringErrors(deployment);
+            return states(deployment).getFirst() == BrokerState.FAILED;
+          });
 
       assertThat(description(deployment, 1).reason())
-          .hasValueSatisfying(
-              reason ->
-                  assertThat(reason)
-                      .containsAnyOf(
-                          "apply failed", "checkpoint failed", "failed to persist ack watermarks"));
+          .hasValueSatisfying(reason ->
+              assertThat(reason)
+                  .containsAnyOf(
+                      "apply failed", "checkpoint failed", "failed to persist ack watermarks"));
       publish(deployment, 5);
       assertThat(states(deployment))
           .containsExactly(BrokerState.FAILED, BrokerState.RUNNING, BrokerState.RUNNING);
@@ -271,10 +267,9 @@ class FullDiskTest {
 
   private static void awaitBallast(TestDeployment deployment) {
     await()
-        .until(
-            () ->
-                cluster(deployment).brokers().stream()
-                    .allMatch(b -> Files.exists(b.directory().resolve(Ballast.NAME))));
+        .until(() ->
+            cluster(deployment).brokers().stream()
+                .allMatch(b -> Files.exists(b.directory().resolve(Ballast.NAME))));
   }
 
   /**
@@ -305,10 +300,9 @@ class FullDiskTest {
 
   private void awaitAllRunning(TestDeployment deployment) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(ClusterDescriptions.of(cluster(deployment)).brokers())
-                    .allMatch(broker -> broker.state() == BrokerState.RUNNING));
+        .untilAsserted(() ->
+            assertThat(ClusterDescriptions.of(cluster(deployment)).brokers())
+                .allMatch(broker -> broker.state() == BrokerState.RUNNING));
     deployment.awaitReady();
   }
 

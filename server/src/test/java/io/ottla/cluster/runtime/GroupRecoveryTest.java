@@ -112,11 +112,10 @@ class GroupRecoveryTest {
     long commitIndex =
         cluster.brokers().getFirst().raft().orElseThrow().status(GROUP).commitIndex();
     await()
-        .until(
-            () ->
-                AckWatermarks.read(disk, brokerDirectory(data, 1), id)
-                    .filter(watermark -> watermark.lastDurable().getIndex() >= commitIndex)
-                    .isPresent());
+        .until(() ->
+            AckWatermarks.read(disk, brokerDirectory(data, 1), id)
+                .filter(watermark -> watermark.lastDurable().getIndex() >= commitIndex)
+                .isPresent());
   }
 
   private static Optional<Integer> leader(TestDeployment deployment) {
@@ -245,9 +244,8 @@ class GroupRecoveryTest {
     Path cluster = data.resolve("c1");
     Map<String, String> files = new TreeMap<>();
     fingerprints(cluster)
-        .forEach(
-            (path, fingerprint) ->
-                files.put(path.replaceAll("-\\d{8}T\\d{6}Z-", "-then-"), fingerprint));
+        .forEach((path, fingerprint) ->
+            files.put(path.replaceAll("-\\d{8}T\\d{6}Z-", "-then-"), fingerprint));
     files.remove("cluster.copy");
     files.put("cluster.json", normalizedClusterFile(data));
     for (int broker = 1; broker <= 3; broker++) {
@@ -605,15 +603,14 @@ class GroupRecoveryTest {
     private volatile int markerStep;
 
     FailingDisk(int failAt) {
-      disk.setFault(
-          (operation, path) -> {
-            if (MUTATIONS.contains(operation) && steps.incrementAndGet() >= failAt) {
-              throw new IOException("power failure during " + operation + " of " + path);
-            }
-            if (operation == FaultInjectingDisk.Operation.WRITE && path.endsWith("recovery.json")) {
-              markerStep = steps.get();
-            }
-          });
+      disk.setFault((operation, path) -> {
+        if (MUTATIONS.contains(operation) && steps.incrementAndGet() >= failAt) {
+          throw new IOException("power failure during " + operation + " of " + path);
+        }
+        if (operation == FaultInjectingDisk.Operation.WRITE && path.endsWith("recovery.json")) {
+          markerStep = steps.get();
+        }
+      });
     }
 
     /**

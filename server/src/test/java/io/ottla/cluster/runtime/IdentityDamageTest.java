@@ -269,11 +269,8 @@ class IdentityDamageTest {
   private static List<Path> identityFiles(Path data) throws IOException {
     try (Stream<Path> paths = Files.walk(data)) {
       return paths
-          .filter(
-              path ->
-                  path.getFileName()
-                      .toString()
-                      .matches("(deployment|cluster|broker)\\.(json|copy)"))
+          .filter(path ->
+              path.getFileName().toString().matches("(deployment|cluster|broker)\\.(json|copy)"))
           .sorted()
           .toList();
     }
@@ -350,11 +347,9 @@ class IdentityDamageTest {
       Readiness readiness = new Readiness(deployment.deployment());
       if (!damage.mustServe() && majorityAwaitsRebuild(deployment)) {
         await(description)
-            .untilAsserted(
-                () ->
-                    assertThat(readiness.reasonsNotReady())
-                        .anyMatch(
-                            r -> r.matches(".*no reachable leader.*until they are rebuilt.*")));
+            .untilAsserted(() ->
+                assertThat(readiness.reasonsNotReady())
+                    .anyMatch(r -> r.matches(".*no reachable leader.*until they are rebuilt.*")));
         leaderlessRuns++;
         return;
       }

@@ -40,13 +40,12 @@ class InDoubtTopicTest {
       var withLongTimeout = new Topics(deployment, inDoubt, HangTimeout.DURATION);
       Cluster cluster = deployment.find("c1").orElseThrow();
       CompletableFuture<Void> firstReturned = new CompletableFuture<>();
-      disk.setFault(
-          (_, path) -> {
-            if (path.getFileName().toString().startsWith("t-0")) {
-              // Block partition creation until the first request has timed out.
-              firstReturned.join();
-            }
-          });
+      disk.setFault((_, path) -> {
+        if (path.getFileName().toString().startsWith("t-0")) {
+          // Block partition creation until the first request has timed out.
+          firstReturned.join();
+        }
+      });
 
       try {
         assertThatThrownBy(() -> withShortTimeout.create(TestDeployment.topicRequest("t", 2)))
@@ -84,14 +83,13 @@ class InDoubtTopicTest {
       Deployment deployment = fixture.deployment();
       await()
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () -> {
-                var result = ServiceResult.of(() -> deployment.resolveTopic(Optional.empty(), "t"));
-                result
-                    .toOptional()
-                    .ifPresent(found -> assertThat(found.cluster().identity().number()).isZero());
-                return result instanceof ServiceResult.Ok;
-              });
+          .until(() -> {
+            var result = ServiceResult.of(() -> deployment.resolveTopic(Optional.empty(), "t"));
+            result
+                .toOptional()
+                .ifPresent(found -> assertThat(found.cluster().identity().number()).isZero());
+            return result instanceof ServiceResult.Ok;
+          });
     }
   }
 }

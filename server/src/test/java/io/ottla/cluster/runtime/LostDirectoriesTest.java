@@ -148,19 +148,17 @@ class LostDirectoriesTest {
 
     assertThat(quarantinedDirectories(data.resolve("c1"), 2))
         .singleElement()
-        .satisfies(
-            path -> {
-              assertThat(path.getFileName().toString()).endsWith("-no-identity");
-              assertThat(path.resolve("topics/mark")).hasContent("still there");
-            });
+        .satisfies(path -> {
+          assertThat(path.getFileName().toString()).endsWith("-no-identity");
+          assertThat(path.resolve("topics/mark")).hasContent("still there");
+        });
   }
 
   private static List<Path> quarantinedDirectories(Path cluster, int broker) throws IOException {
     try (Stream<Path> entries = Files.list(cluster)) {
       return entries
-          .filter(
-              path ->
-                  path.getFileName().toString().startsWith("broker-" + broker + ".quarantined-"))
+          .filter(path ->
+              path.getFileName().toString().startsWith("broker-" + broker + ".quarantined-"))
           .sorted()
           .toList();
     }
@@ -478,13 +476,12 @@ class LostDirectoriesTest {
   void acceptsDirectoryAfterFailedWriteOfBrokerFile() throws IOException {
     createCluster(1, data);
     FaultInjectingDisk disk = new FaultInjectingDisk();
-    disk.setFault(
-        (operation, path) -> {
-          boolean isWrite = operation == Operation.CREATE || operation == Operation.WRITE;
-          if (isWrite && path.getFileName().toString().startsWith("broker.")) {
-            throw new IOException("injected write failure: " + path);
-          }
-        });
+    disk.setFault((operation, path) -> {
+      boolean isWrite = operation == Operation.CREATE || operation == Operation.WRITE;
+      if (isWrite && path.getFileName().toString().startsWith("broker.")) {
+        throw new IOException("injected write failure: " + path);
+      }
+    });
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.awaitReady();
       events.publish(deployment, 5);
@@ -531,10 +528,9 @@ class LostDirectoriesTest {
       deployment.awaitReady();
       events.awaitAll(deployment);
       assertThat(
-              errorOf(
-                      () ->
-                          new Clusters(deployment.deployment())
-                              .create(TestDeployment.clusterRequest("backup", 1)))
+              errorOf(() ->
+                      new Clusters(deployment.deployment())
+                          .create(TestDeployment.clusterRequest("backup", 1)))
                   .code())
           .isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
     }

@@ -200,13 +200,12 @@ final class PowerFailureWorkload {
       Random producerRandom = new Random(random.nextLong());
       producers.add(
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    while (System.nanoTime() - endNanos < 0) {
-                      publish(deployment, producerRandom);
-                      pause(producerRandom.nextInt(10), endNanos);
-                    }
-                  }));
+              .start(() -> {
+                while (System.nanoTime() - endNanos < 0) {
+                  publish(deployment, producerRandom);
+                  pause(producerRandom.nextInt(10), endNanos);
+                }
+              }));
     }
     while (System.nanoTime() - endNanos < 0) {
       runRandomAction(deployment, endNanos);

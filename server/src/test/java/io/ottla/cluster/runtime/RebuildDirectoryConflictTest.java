@@ -47,11 +47,10 @@ class RebuildDirectoryConflictTest {
       INITIAL_EVENTS.publish(deployment, 30);
       // Broker 3 may lag, because the other two suffice for an ack.
       await()
-          .until(
-              () ->
-                  PartitionDirectories.readGroups(DISK, template.resolve("c1/broker-3"))
-                      .keySet()
-                      .containsAll(PARTITION_DIRECTORIES));
+          .until(() ->
+              PartitionDirectories.readGroups(DISK, template.resolve("c1/broker-3"))
+                  .keySet()
+                  .containsAll(PARTITION_DIRECTORIES));
     }
   }
 

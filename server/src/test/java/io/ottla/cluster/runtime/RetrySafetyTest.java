@@ -223,11 +223,8 @@ class RetrySafetyTest {
 
   private static boolean hasProducerState(TestDeployment deployment, long producer) {
     return cluster(deployment).dataGroups().stream()
-        .anyMatch(
-            group ->
-                TestDeployment.awaitLeaderReplica(group)
-                    .producersLastUsedMs()
-                    .containsKey(producer));
+        .anyMatch(group ->
+            TestDeployment.awaitLeaderReplica(group).producersLastUsedMs().containsKey(producer));
   }
 
   private static Cluster cluster(TestDeployment deployment) {

@@ -108,11 +108,10 @@ class ReturningBrokerTest {
     supportsHardLinks = false;
     Path staged = returning.directory().resolve("rebuild/" + group() + "/files/topics/t-0");
     Path firstIndex = staged.resolve("00000000000000000000.index");
-    disk.setSpace(
-        path ->
-            path.startsWith(staged) && Files.exists(firstIndex)
-                ? new DiskSpace(0, 1 << 30)
-                : DiskSpace.UNBOUNDED);
+    disk.setSpace(path ->
+        path.startsWith(staged) && Files.exists(firstIndex)
+            ? new DiskSpace(0, 1 << 30)
+            : DiskSpace.UNBOUNDED);
 
     returning.start();
 
@@ -142,10 +141,8 @@ class ReturningBrokerTest {
 
     RaftBroker raft = returning.raft().orElseThrow();
     await()
-        .until(
-            () ->
-                cluster.copies().fetchedBytes() > SEGMENT_BYTES
-                    && raft.rebuildsWaitingForSpace() == 1);
+        .until(() ->
+            cluster.copies().fetchedBytes() > SEGMENT_BYTES && raft.rebuildsWaitingForSpace() == 1);
     assertThat(raft.outOfSyncReason(group()).orElseThrow()).contains("disk reserve");
     assertThat(peakBytes.get()).isLessThanOrEqualTo(2_250_000);
 
@@ -231,29 +228,27 @@ class ReturningBrokerTest {
 
   /** Limits the returning broker's disk. A tenth of it is the reserve. */
   private void setCapacity(long capacityBytes) {
-    disk.setSpace(
-        path -> {
-          if (!path.startsWith(returning.directory())) {
-            return DiskSpace.UNBOUNDED;
-          }
-          long usedBytes = usedBytes(returning);
-          peakBytes.accumulateAndGet(usedBytes, Math::max);
-          return new DiskSpace(capacityBytes - usedBytes, capacityBytes);
-        });
+    disk.setSpace(path -> {
+      if (!path.startsWith(returning.directory())) {
+        return DiskSpace.UNBOUNDED;
+      }
+      long usedBytes = usedBytes(returning);
+      peakBytes.accumulateAndGet(usedBytes, Math::max);
+      return new DiskSpace(capacityBytes - usedBytes, capacityBytes);
+    });
   }
 
   private void awaitSameSegments() {
     await()
         .ignoreExceptionsInstanceOf(NoSuchFileException.class)
-        .untilAsserted(
-            () -> {
-              ReplicaStatus status = returning.raft().orElseThrow().status(group());
-              assertThat(status.upToDate()).isTrue();
-              assertThat(cluster.brokers().stream().flatMap(broker -> broker.raft().stream()))
-                  .allMatch(raft -> raft.status(group()).appliedIndex() == status.appliedIndex());
-              assertThat(segmentHashes(returning))
-                  .isEqualTo(segmentHashes(cluster.brokers().getFirst()));
-            });
+        .untilAsserted(() -> {
+          ReplicaStatus status = returning.raft().orElseThrow().status(group());
+          assertThat(status.upToDate()).isTrue();
+          assertThat(cluster.brokers().stream().flatMap(broker -> broker.raft().stream()))
+              .allMatch(raft -> raft.status(group()).appliedIndex() == status.appliedIndex());
+          assertThat(segmentHashes(returning))
+              .isEqualTo(segmentHashes(cluster.brokers().getFirst()));
+        });
   }
 
   private static List<Integer> segmentHashes(Broker broker) throws IOException {

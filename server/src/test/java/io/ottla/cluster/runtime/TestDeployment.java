@@ -225,11 +225,10 @@ public final class TestDeployment implements AutoCloseable {
    */
   public static void repeatUntil(Runnable task, Callable<Boolean> condition) {
     Awaitility.await()
-        .until(
-            () -> {
-              task.run();
-              return condition.call();
-            });
+        .until(() -> {
+          task.run();
+          return condition.call();
+        });
   }
 
   /** Waits until the group has a leader, and returns its broker id. */

@@ -63,12 +63,11 @@ class UnknownPartitionsTest {
   @Test
   void doesNotTreatUnreadableMetadataAsMissing() throws IOException {
     FaultInjectingDisk disk = new FaultInjectingDisk();
-    disk.setFault(
-        (operation, path) -> {
-          if (operation == Operation.READ && path.endsWith(METADATA_FILE)) {
-            throw new IOException("Input/output error: " + path);
-          }
-        });
+    disk.setFault((operation, path) -> {
+      if (operation == Operation.READ && path.endsWith(METADATA_FILE)) {
+        throw new IOException("Input/output error: " + path);
+      }
+    });
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       Broker broker = deployment.deployment().find("c1").orElseThrow().brokers().getFirst();

@@ -57,12 +57,11 @@ class UnreadableFilesTest {
 
   private static FaultInjectingDisk failingDisk(BiPredicate<Operation, Path> shouldFail) {
     FaultInjectingDisk disk = new FaultInjectingDisk();
-    disk.setFault(
-        (operation, path) -> {
-          if (shouldFail.test(operation, path)) {
-            throw new IOException("Input/output error: " + path);
-          }
-        });
+    disk.setFault((operation, path) -> {
+      if (shouldFail.test(operation, path)) {
+        throw new IOException("Input/output error: " + path);
+      }
+    });
     return disk;
   }
 
@@ -73,9 +72,8 @@ class UnreadableFilesTest {
   @Test
   void unreadableBrokerFilesFailOnlyThatBroker() throws IOException {
     FaultInjectingDisk disk =
-        failingDisk(
-            (operation, path) ->
-                operation == Operation.READ && path.toString().contains("/c1/broker-2/"));
+        failingDisk((operation, path) ->
+            operation == Operation.READ && path.toString().contains("/c1/broker-2/"));
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.awaitReady();
@@ -94,12 +92,11 @@ class UnreadableFilesTest {
   @Test
   void brokerStartsOnceFileDescriptorsAreAvailable() throws IOException {
     FaultInjectingDisk disk = new FaultInjectingDisk();
-    disk.setFault(
-        (operation, path) -> {
-          if (operation == Operation.READ && path.toString().contains("/c1/broker-2/")) {
-            throw new IOException("Too many open files");
-          }
-        });
+    disk.setFault((operation, path) -> {
+      if (operation == Operation.READ && path.toString().contains("/c1/broker-2/")) {
+        throw new IOException("Too many open files");
+      }
+    });
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       Broker broker = deployment.deployment().find("c1").orElseThrow().brokers().get(1);
@@ -117,10 +114,9 @@ class UnreadableFilesTest {
   @Test
   void unreadableClusterIsOfflineWhileOthersAreServed() throws IOException {
     FaultInjectingDisk disk =
-        failingDisk(
-            (operation, path) ->
-                (operation == Operation.LIST && isNamed(path, "c2"))
-                    || (operation == Operation.READ && path.toString().contains("/c2/")));
+        failingDisk((operation, path) ->
+            (operation == Operation.LIST && isNamed(path, "c2"))
+                || (operation == Operation.READ && path.toString().contains("/c2/")));
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       assertThat(
@@ -135,10 +131,9 @@ class UnreadableFilesTest {
   @Test
   void toleratesOneInaccessibleCopyOfEachIdentityFile() throws IOException {
     FaultInjectingDisk disk =
-        failingDisk(
-            (operation, path) ->
-                (operation == Operation.READ || operation == Operation.WRITE)
-                    && isNamed(path, "deployment.json", "cluster.json", "broker.json"));
+        failingDisk((operation, path) ->
+            (operation == Operation.READ || operation == Operation.WRITE)
+                && isNamed(path, "deployment.json", "cluster.json", "broker.json"));
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.awaitReady();
@@ -163,9 +158,8 @@ class UnreadableFilesTest {
   @Test
   void recoveryReportContinuesPastUnreadableBroker() throws IOException {
     FaultInjectingDisk disk =
-        failingDisk(
-            (operation, path) ->
-                operation == Operation.READ && path.toString().contains("/c1/broker-2/"));
+        failingDisk((operation, path) ->
+            operation == Operation.READ && path.toString().contains("/c1/broker-2/"));
 
     List<String> report;
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {

@@ -44,9 +44,8 @@ class VoteWriteFailureTest {
       new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
       await()
           .during(Duration.ofSeconds(3))
-          .until(
-              () ->
-                  publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Rejected<?>);
+          .until(() ->
+              publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Rejected<?>);
       for (Path blocker : blockers) {
         Files.delete(blocker);
       }

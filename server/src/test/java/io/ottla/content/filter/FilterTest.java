@@ -232,18 +232,17 @@ class FilterTest {
             "value>0",
             "1"::repeat);
     var threads = ManagementFactory.getThreadMXBean();
-    valuesByFilter.forEach(
-        (text, value) -> {
-          Filter filter = compile(text);
-          for (int size = 1024; size <= 2 << 20; size *= 2) {
-            EventContent event = event("k", value.apply(size));
-            long startNanos = threads.getCurrentThreadCpuTime();
-            filter.evaluate(event);
-            assertThat(Duration.ofNanos(threads.getCurrentThreadCpuTime() - startNanos))
-                .as("%.30s on %s", text, size)
-                .isLessThan(Duration.ofSeconds(1));
-          }
-        });
+    valuesByFilter.forEach((text, value) -> {
+      Filter filter = compile(text);
+      for (int size = 1024; size <= 2 << 20; size *= 2) {
+        EventContent event = event("k", value.apply(size));
+        long startNanos = threads.getCurrentThreadCpuTime();
+        filter.evaluate(event);
+        assertThat(Duration.ofNanos(threads.getCurrentThreadCpuTime() - startNanos))
+            .as("%.30s on %s", text, size)
+            .isLessThan(Duration.ofSeconds(1));
+      }
+    });
   }
 
   @Test
@@ -259,15 +258,13 @@ class FilterTest {
               .ints(1 + random.nextInt(6), 0, tokens.size())
               .mapToObj(tokens::get)
               .collect(Collectors.joining());
-      assertThatCode(
-              () ->
-                  ServiceResult.of(() -> Filter.compile(text))
-                      .toOptional()
-                      .ifPresent(
-                          filter -> {
-                            filter.evaluate(event("k", ORDER));
-                            new FilterIndex<String>().put(text, filter);
-                          }))
+      assertThatCode(() ->
+              ServiceResult.of(() -> Filter.compile(text))
+                  .toOptional()
+                  .ifPresent(filter -> {
+                    filter.evaluate(event("k", ORDER));
+                    new FilterIndex<String>().put(text, filter);
+                  }))
           .as(text)
           .doesNotThrowAnyException();
     }

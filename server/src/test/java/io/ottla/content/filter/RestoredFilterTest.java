@@ -48,9 +48,8 @@ class RestoredFilterTest {
 
     assertThat(checked)
         .hasSizeGreaterThan(40)
-        .allSatisfy(
-            filter ->
-                assertThat(verdicts(Filter.restore(filter.text()))).isEqualTo(verdicts(filter)));
+        .allSatisfy(filter ->
+            assertThat(verdicts(Filter.restore(filter.text()))).isEqualTo(verdicts(filter)));
   }
 
   @Test
@@ -59,10 +58,9 @@ class RestoredFilterTest {
             List.of(
                 "double(%s) >= 1.0",
                 "int(%s) == 1", "size(%s) > 0", "%s < 2", "2.0 < %s", "'1' in %s"))
-        .allSatisfy(
-            condition ->
-                assertThat(verdicts(Filter.restore(condition.formatted("value['a']"))))
-                    .isEqualTo(verdicts(Filter.restore(condition.formatted("value.a")))));
+        .allSatisfy(condition ->
+            assertThat(verdicts(Filter.restore(condition.formatted("value['a']"))))
+                .isEqualTo(verdicts(Filter.restore(condition.formatted("value.a")))));
   }
 
   private static List<Filter.Verdict> verdicts(Filter filter) {

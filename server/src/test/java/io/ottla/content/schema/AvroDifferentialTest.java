@@ -71,11 +71,10 @@ class AvroDifferentialTest {
           compare(
               Pattern.compile("\\{")
                   .matcher(text)
-                  .replaceAll(
-                      _ ->
-                          random.nextBoolean()
-                              ? "{"
-                              : "{" + ATTRIBUTES.get(random.nextInt(ATTRIBUTES.size())) + ","));
+                  .replaceAll(_ ->
+                      random.nextBoolean()
+                          ? "{"
+                          : "{" + ATTRIBUTES.get(random.nextInt(ATTRIBUTES.size())) + ","));
         });
 
     assertThat(normalFormsByPrintedForm).hasSizeGreaterThan(300);

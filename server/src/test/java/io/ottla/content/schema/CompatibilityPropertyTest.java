@@ -176,18 +176,16 @@ class CompatibilityPropertyTest {
   /** Without namespaces, aliases and logical types, Avro's check is exact. */
   private static void assertAgreesWithAvroOnPlainNames(
       ParsedSchema writer, Map<ParsedSchema, Schema> parsed) {
-    parsed.forEach(
-        (reader, readerSchema) -> {
-          String pair = reader.text() + " reads " + writer.text();
-          if (!pair.contains(".") && !pair.contains("aliases")) {
-            var expected =
-                SchemaCompatibility.checkReaderWriterCompatibility(
-                    readerSchema, parsed.get(writer));
-            assertThat(reader.incompatibilities(writer).isEmpty())
-                .as(pair)
-                .isEqualTo(expected.getType() == SchemaCompatibilityType.COMPATIBLE);
-          }
-        });
+    parsed.forEach((reader, readerSchema) -> {
+      String pair = reader.text() + " reads " + writer.text();
+      if (!pair.contains(".") && !pair.contains("aliases")) {
+        var expected =
+            SchemaCompatibility.checkReaderWriterCompatibility(readerSchema, parsed.get(writer));
+        assertThat(reader.incompatibilities(writer).isEmpty())
+            .as(pair)
+            .isEqualTo(expected.getType() == SchemaCompatibilityType.COMPATIBLE);
+      }
+    });
   }
 
   private static List<byte[]> avroPayloads(Schema schema, Random random) throws IOException {
@@ -250,14 +248,13 @@ class CompatibilityPropertyTest {
     Message read = DynamicMessage.parseFrom(readerType, written.toByteString());
     written
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              FieldDescriptor readerField = readerType.findFieldByNumber(field.getNumber());
-              if (readerField != null) {
-                assertThat(meaning(readerField, read.getField(readerField)))
-                    .isEqualTo(meaning(field, value));
-              }
-            });
+        .forEach((field, value) -> {
+          FieldDescriptor readerField = readerType.findFieldByNumber(field.getNumber());
+          if (readerField != null) {
+            assertThat(meaning(readerField, read.getField(readerField)))
+                .isEqualTo(meaning(field, value));
+          }
+        });
   }
 
   private static String meaning(FieldDescriptor field, Object value) {

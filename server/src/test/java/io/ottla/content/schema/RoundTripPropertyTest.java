@@ -172,11 +172,10 @@ class RoundTripPropertyTest {
     Collections.shuffle(branches, random);
     return branches.stream()
         .limit(random.nextInt(1, 7))
-        .map(
-            branch ->
-                branch.contains("%s")
-                    ? branch.formatted(random.nextBoolean() ? "'string'" : avroUnion(depth - 1))
-                    : branch)
+        .map(branch ->
+            branch.contains("%s")
+                ? branch.formatted(random.nextBoolean() ? "'string'" : avroUnion(depth - 1))
+                : branch)
         .collect(Collectors.joining(",", "[", "]"));
   }
 

@@ -46,17 +46,15 @@ final class SchemaFormatsBenchmark {
             .add(costPerEvent(operation.getValue()));
       }
     }
-    costs.forEach(
-        (name, rounds) -> {
-          Cost median =
-              rounds.stream()
-                  .skip(WARM_UP_ROUNDS)
-                  .sorted(Comparator.comparingLong(Cost::nanos))
-                  .toList()
-                  .get(MEASURED_ROUNDS / 2);
-          System.out.printf(
-              "%-20s %6s ns %6s bytes%n", name, median.nanos(), median.allocatedBytes());
-        });
+    costs.forEach((name, rounds) -> {
+      Cost median =
+          rounds.stream()
+              .skip(WARM_UP_ROUNDS)
+              .sorted(Comparator.comparingLong(Cost::nanos))
+              .toList()
+              .get(MEASURED_ROUNDS / 2);
+      System.out.printf("%-20s %6s ns %6s bytes%n", name, median.nanos(), median.allocatedBytes());
+    });
   }
 
   private static Cost costPerEvent(Callable<Object> operation) throws Exception {

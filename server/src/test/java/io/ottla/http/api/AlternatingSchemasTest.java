@@ -70,12 +70,11 @@ class AlternatingSchemasTest {
   void httpRequestDoesNotParseASchemaPerEvent(String path, String type, String body, String event) {
     String events =
         IntStream.range(0, EVENTS)
-            .mapToObj(
-                i ->
-                    event
-                        .replace("INDEX", Integer.toString(i))
-                        .replace("ID", IDS.get(i % SCHEMAS).toString())
-                        .replace("BYTES", Base64.getEncoder().encodeToString(value(i))))
+            .mapToObj(i ->
+                event
+                    .replace("INDEX", Integer.toString(i))
+                    .replace("ID", IDS.get(i % SCHEMAS).toString())
+                    .replace("BYTES", Base64.getEncoder().encodeToString(value(i))))
             .collect(joining(type.equals("x-ndjson") ? "\n" : ","));
     long before = TestSchemas.parseCount();
 

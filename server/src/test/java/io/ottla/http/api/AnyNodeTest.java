@@ -119,26 +119,22 @@ class AnyNodeTest {
       Api api = nodes.api(node);
       assertThat(api.get("/queue/q" + name).ok(200).get("oldest_at").isString()).isTrue();
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/problems?name=" + name).ok(200).findValuesAsString("code"))
-                      .containsExactly("group_without_consumers"));
+          .untilAsserted(() ->
+              assertThat(api.get("/problems?name=" + name).ok(200).findValuesAsString("code"))
+                  .containsExactly("group_without_consumers"));
       assertThat(api.get("/group/" + name).ok(200).get("lag_ms").asLong()).isPositive();
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/problems?name=q" + name).ok(200).findValuesAsString("code"))
-                      .containsExactly("paused"));
+          .untilAsserted(() ->
+              assertThat(api.get("/problems?name=q" + name).ok(200).findValuesAsString("code"))
+                  .containsExactly("paused"));
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/problems?type=node").ok(200).findValuesAsString("summary"))
-                      .isEmpty());
+          .untilAsserted(() ->
+              assertThat(api.get("/problems?type=node").ok(200).findValuesAsString("summary"))
+                  .isEmpty());
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/disks").ok(200).findValuesAsString("node"))
-                      .containsExactly("1", "2", "3", "4"));
+          .untilAsserted(() ->
+              assertThat(api.get("/disks").ok(200).findValuesAsString("node"))
+                  .containsExactly("1", "2", "3", "4"));
     }
   }
 
@@ -237,20 +233,19 @@ class AnyNodeTest {
     for (int node : nodes.ids()) {
       await()
           .ignoreExceptions()
-          .until(
-              () -> {
-                var connection =
-                    URI.create(
-                            "http://127.0.0.1:%d/events?from=earliest&topic=%s&group=%s"
-                                .formatted(nodes.port(node), name, name + node))
-                        .toURL()
-                        .openConnection();
-                connection.setRequestProperty("Accept", "text/event-stream");
-                try (var lines =
-                    new BufferedReader(new InputStreamReader(connection.getInputStream(), UTF_8))) {
-                  return lines.lines().anyMatch(line -> line.contains("\"value\":77"));
-                }
-              });
+          .until(() -> {
+            var connection =
+                URI.create(
+                        "http://127.0.0.1:%d/events?from=earliest&topic=%s&group=%s"
+                            .formatted(nodes.port(node), name, name + node))
+                    .toURL()
+                    .openConnection();
+            connection.setRequestProperty("Accept", "text/event-stream");
+            try (var lines =
+                new BufferedReader(new InputStreamReader(connection.getInputStream(), UTF_8))) {
+              return lines.lines().anyMatch(line -> line.contains("\"value\":77"));
+            }
+          });
     }
   }
 
@@ -361,15 +356,14 @@ class AnyNodeTest {
     send("POST", "/node/1/drain", "{}").ok(200);
     send("POST", "/node/2/drain", "{}").problem(422, "not_enough_nodes");
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(get("/node").findValuesAsString("voter"))
-                  .containsExactly("false", "true", "true", "true");
-              assertThat(get("/node").findValuesAsString("voter_in_sync"))
-                  .containsExactly("false", "true", "true", "true");
-              assertThat(directory.resolve("node-1/c1/broker-1")).doesNotExist();
-              nodes.api(4).get("/health/ready?scope=node").ok(200);
-            });
+        .untilAsserted(() -> {
+          assertThat(get("/node").findValuesAsString("voter"))
+              .containsExactly("false", "true", "true", "true");
+          assertThat(get("/node").findValuesAsString("voter_in_sync"))
+              .containsExactly("false", "true", "true", "true");
+          assertThat(directory.resolve("node-1/c1/broker-1")).doesNotExist();
+          nodes.api(4).get("/health/ready?scope=node").ok(200);
+        });
     assertThat(
             nodes
                 .deployment(4)
@@ -387,13 +381,12 @@ class AnyNodeTest {
 
   private static void awaitFourthNodeUnused(int askedNode) {
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(nodes.api(askedNode).get("/node").ok(200).findValuesAsString("command"))
-                  .containsExactly("ottla cluster alter c1 --brokers 6");
-              MetricsPage page = MetricsPage.read(nodes.api(nodes.controllerId()));
-              assertThat(page.value("ottla_node_unused", "node", "4")).isEqualTo(1);
-            });
+        .untilAsserted(() -> {
+          assertThat(nodes.api(askedNode).get("/node").ok(200).findValuesAsString("command"))
+              .containsExactly("ottla cluster alter c1 --brokers 6");
+          MetricsPage page = MetricsPage.read(nodes.api(nodes.controllerId()));
+          assertThat(page.value("ottla_node_unused", "node", "4")).isEqualTo(1);
+        });
   }
 
   @Test
@@ -406,10 +399,9 @@ class AnyNodeTest {
     }
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(get("/cluster/c1").get("quarantined").findValuesAsString("node"))
-                    .containsExactly("1", "2", "3", "4"));
+        .untilAsserted(() ->
+            assertThat(get("/cluster/c1").get("quarantined").findValuesAsString("node"))
+                .containsExactly("1", "2", "3", "4"));
   }
 
   private void publish(int value) {

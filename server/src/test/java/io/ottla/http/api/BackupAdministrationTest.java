@@ -58,25 +58,23 @@ class BackupAdministrationTest {
       store.inject(Fault.UNAVAILABLE);
       api.post("/topic", "{\"name\":\"t\"}").ok(201);
       await()
-          .untilAsserted(
-              () -> {
-                assertThat(backup(api).toString()).contains("failing", "injected fault");
-                assertThat(backup(api).get("lag_ms").asLong()).isPositive();
-                assertThat(durability(api))
-                    .contains("its backup is failing, and the newest restore point");
-                assertThat(api.get("/metrics").text())
-                    .contains("ottla_backup_failing{cluster=\"c1\"} 1");
-              });
+          .untilAsserted(() -> {
+            assertThat(backup(api).toString()).contains("failing", "injected fault");
+            assertThat(backup(api).get("lag_ms").asLong()).isPositive();
+            assertThat(durability(api))
+                .contains("its backup is failing, and the newest restore point");
+            assertThat(api.get("/metrics").text())
+                .contains("ottla_backup_failing{cluster=\"c1\"} 1");
+          });
       MetricsPage.awaitProblem("backup_failing", api, "c1");
       assertThat(backup(api).get("newest_restore_point").isString()).isTrue();
       api.delete("/backup/c1").problem(503, "bucket_unavailable");
 
       store.heal();
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(durability(api))
-                      .contains("can be restored from the bucket", "up to date"));
+          .untilAsserted(() ->
+              assertThat(durability(api))
+                  .contains("can be restored from the bucket", "up to date"));
     }
   }
 
@@ -173,13 +171,12 @@ class BackupAdministrationTest {
           request -> request.operation() == Operation.LIST && request.key().matches("c1-[^/]+/"));
 
       await()
-          .untilAsserted(
-              () -> {
-                assertThat(backup(api).toString()).contains("active", "garbage collection failed");
-                assertThat(api.get("/cluster/c1").text()).contains("\"has_error\":true");
-                assertThat(api.get("/metrics").text())
-                    .contains("ottla_backup_failing{cluster=\"c1\"} 1");
-              });
+          .untilAsserted(() -> {
+            assertThat(backup(api).toString()).contains("active", "garbage collection failed");
+            assertThat(api.get("/cluster/c1").text()).contains("\"has_error\":true");
+            assertThat(api.get("/metrics").text())
+                .contains("ottla_backup_failing{cluster=\"c1\"} 1");
+          });
     }
   }
 
@@ -244,10 +241,9 @@ class BackupAdministrationTest {
       nodes.moveBroker(2, nodes.addNode(directory, settings));
       nodes.moveBroker(1, 2);
       nodes.moveControllerTo(1);
-      eventually(
-          () ->
-              assertThat(nodes.deployment(2).onlineClusters())
-                  .anyMatch(cluster -> cluster.locator().knownLeader(0).orElse(0) == 2));
+      eventually(() ->
+          assertThat(nodes.deployment(2).onlineClusters())
+              .anyMatch(cluster -> cluster.locator().knownLeader(0).orElse(0) == 2));
 
       Api api = nodes.api(1);
       api.post("/cluster/c1/backup", "{}").ok(200);
@@ -264,13 +260,12 @@ class BackupAdministrationTest {
         CompletableFuture.runAsync(request, Thread::startVirtualThread);
     await()
         .failFast(() -> assertThat(response).isNotDone())
-        .untilAsserted(
-            () -> {
-              JsonNode progress = api.get("/backup/c1/progress").ok(200);
-              assertThat(progress.get("phase").asString()).matches(phasePattern);
-              assertThat(progress.get("done_bytes").asLong())
-                  .isLessThan(progress.get("total_bytes").asLong());
-            });
+        .untilAsserted(() -> {
+          JsonNode progress = api.get("/backup/c1/progress").ok(200);
+          assertThat(progress.get("phase").asString()).matches(phasePattern);
+          assertThat(progress.get("done_bytes").asLong())
+              .isLessThan(progress.get("total_bytes").asLong());
+        });
     store.heal();
     response.join();
     api.get("/backup/c1/progress").problem(404, "backup_not_found");

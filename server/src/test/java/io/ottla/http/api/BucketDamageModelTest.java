@@ -101,10 +101,9 @@ class BucketDamageModelTest {
 
   static Stream<Arguments> cases() {
     return Stream.of(Target.values())
-        .flatMap(
-            target ->
-                Stream.of(Damage.values())
-                    .map(damage -> Arguments.of(target, damage, Seeds.current())));
+        .flatMap(target ->
+            Stream.of(Damage.values())
+                .map(damage -> Arguments.of(target, damage, Seeds.current())));
   }
 
   @ParameterizedTest
@@ -151,15 +150,12 @@ class BucketDamageModelTest {
 
       assertVerifies();
       if (target == Target.DUE_SEGMENT) {
-        eventually(
-            () ->
-                assertThat(new TieredTopic(api, "t").sizes("remote_bytes"))
-                    .allMatch(bytes -> bytes > 3000));
+        eventually(() ->
+            assertThat(new TieredTopic(api, "t").sizes("remote_bytes"))
+                .allMatch(bytes -> bytes > 3000));
       }
-      eventually(
-          () ->
-              assertThat(valuesOf(new TieredTopic(api, "t").read("offset=0")))
-                  .isEqualTo(surviving));
+      eventually(() ->
+          assertThat(valuesOf(new TieredTopic(api, "t").read("offset=0"))).isEqualTo(surviving));
       assertRestorable(api, "t", surviving);
       if (target.isAbortIndex()) {
         assertRestorable(api, "other", range(0, TieredTopic.EVENTS));
@@ -208,19 +204,18 @@ class BucketDamageModelTest {
       new TieredTopic(server.api(), "other").enableOffloading();
     }
     ClusterArchiver archiver = DamagedBucket.archiverOf(server);
-    eventually(
-        () -> {
-          archiver.requestSnapshot(1);
-          List<String> names =
-              archiver.committedSnapshot(1).stream()
-                  .flatMap(snapshot -> snapshot.partitions().stream())
-                  .flatMap(partition -> partition.files().stream())
-                  .map(Snapshot.StoredFile::name)
-                  .toList();
-          assertThat(names).contains(ABORT_INDEX);
-          assertThat(names.contains("%020d.log".formatted(TieredTopic.CLOSED_EVENTS)))
-              .isEqualTo(!isOffloaded);
-        });
+    eventually(() -> {
+      archiver.requestSnapshot(1);
+      List<String> names =
+          archiver.committedSnapshot(1).stream()
+              .flatMap(snapshot -> snapshot.partitions().stream())
+              .flatMap(partition -> partition.files().stream())
+              .map(Snapshot.StoredFile::name)
+              .toList();
+      assertThat(names).contains(ABORT_INDEX);
+      assertThat(names.contains("%020d.log".formatted(TieredTopic.CLOSED_EVENTS)))
+          .isEqualTo(!isOffloaded);
+    });
   }
 
   /** Writes one event to the other topic in a Kafka transaction, which a new producer aborts. */
@@ -274,18 +269,16 @@ class BucketDamageModelTest {
 
   /** Returns the status once a scrub has ended, and all that can be repaired is. */
   private static JsonNode awaitScrubAndRepair(Api api) {
-    eventually(
-        () -> {
-          JsonNode status = status(api);
-          assertThat(status.required("checked_at").isNull()).as("%s", status).isFalse();
-        });
-    eventually(
-        () -> {
-          JsonNode status = status(api);
-          boolean isRestorable = status.required("state").asString().equals("active");
-          assertThat(status.required("damage"))
-              .allMatch(damage -> isRestorable || !damage.required("topic").isNull());
-        });
+    eventually(() -> {
+      JsonNode status = status(api);
+      assertThat(status.required("checked_at").isNull()).as("%s", status).isFalse();
+    });
+    eventually(() -> {
+      JsonNode status = status(api);
+      boolean isRestorable = status.required("state").asString().equals("active");
+      assertThat(status.required("damage"))
+          .allMatch(damage -> isRestorable || !damage.required("topic").isNull());
+    });
     return status(api);
   }
 

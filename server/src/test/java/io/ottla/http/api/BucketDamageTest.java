@@ -215,9 +215,8 @@ class BucketDamageTest {
       bucket.empty();
 
       assertThat(status(server.api()).required("error").isNull()).isFalse();
-      eventually(
-          () ->
-              assertThat(server.api().get("/cluster/c1").text()).doesNotContain("can be restored"));
+      eventually(() ->
+          assertThat(server.api().get("/cluster/c1").text()).doesNotContain("can be restored"));
     }
   }
 

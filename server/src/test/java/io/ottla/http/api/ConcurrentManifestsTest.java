@@ -76,10 +76,9 @@ class ConcurrentManifestsTest {
       List<CompletableFuture<Void>> instances =
           IntStream.range(0, INSTANCES)
               .mapToObj(index -> servers.get(index % servers.size()))
-              .map(
-                  api ->
-                      CompletableFuture.runAsync(
-                          () -> startInstance(api, yaml), Thread::startVirtualThread))
+              .map(api ->
+                  CompletableFuture.runAsync(
+                      () -> startInstance(api, yaml), Thread::startVirtualThread))
               .toList();
       instances.forEach(CompletableFuture::join);
 

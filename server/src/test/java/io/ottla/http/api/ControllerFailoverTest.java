@@ -69,12 +69,9 @@ class ControllerFailoverTest {
 
   @BeforeEach
   void ensureAllReady() {
-    NODE_IDS.forEach(
-        node ->
-            awaitTrue(
-                () ->
-                    controller().post("/cluster/c1/brokers/" + node + "/start", "{}").status()
-                        == 200));
+    NODE_IDS.forEach(node ->
+        awaitTrue(() ->
+            controller().post("/cluster/c1/brokers/" + node + "/start", "{}").status() == 200));
     NODE_IDS.forEach(
         node -> awaitTrue(() -> nodes.api(node).get("/health/ready?scope=node").status() == 200));
   }
@@ -214,10 +211,8 @@ class ControllerFailoverTest {
       throws Exception {
     awaitTrue(ControllerFailoverTest::hasRestoringPartition);
     int newController = nodes.moveController();
-    awaitTrue(
-        () ->
-            nodes.api(newController).get("/health/ready").status() == 200
-                && !hasRestoringPartition());
+    awaitTrue(() ->
+        nodes.api(newController).get("/health/ready").status() == 200 && !hasRestoringPartition());
     if (regainsLeadership) {
       nodes.moveControllerTo(oldController);
     }
@@ -350,14 +345,11 @@ class ControllerFailoverTest {
     AtomicBoolean isFailing = new AtomicBoolean(true);
     Path failingPath = directory.resolve("node-1").resolve("faulty");
     nodes.setDisk(
-        HookedDisk.before(
-            (operation, path) -> {
-              if (isFailing.get()
-                  && operation.equals("writeDurably")
-                  && path.startsWith(failingPath)) {
-                throw new IOException("injected failure");
-              }
-            }));
+        HookedDisk.before((operation, path) -> {
+          if (isFailing.get() && operation.equals("writeDurably") && path.startsWith(failingPath)) {
+            throw new IOException("injected failure");
+          }
+        }));
     nodes.stop(1);
     nodes.start(1);
     nodes.awaitInSync();

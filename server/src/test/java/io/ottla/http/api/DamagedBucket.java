@@ -94,13 +94,12 @@ final class DamagedBucket {
             .toList()
             .getLast();
     archiver.requestSnapshot(1);
-    TieredTopic.eventually(
-        () ->
-            assertThat(archiver.committedSnapshot(1).stream().flatMap(s -> s.partitions().stream()))
-                .filteredOn(partition -> partition.topicId().toString().equals(id))
-                .singleElement()
-                .matches(partition -> partition.files().size() == segments)
-                .matches(partition -> partition.objectOf(newest).isPresent()));
+    TieredTopic.eventually(() ->
+        assertThat(archiver.committedSnapshot(1).stream().flatMap(s -> s.partitions().stream()))
+            .filteredOn(partition -> partition.topicId().toString().equals(id))
+            .singleElement()
+            .matches(partition -> partition.files().size() == segments)
+            .matches(partition -> partition.objectOf(newest).isPresent()));
     return archiver.committedSnapshot(1).orElseThrow();
   }
 
@@ -115,13 +114,12 @@ final class DamagedBucket {
     DataGroup group = groupOf(server, topic);
     // Files are deleted after two checkpoints with an entry between them. A snapshot takes one.
     var noEffect = new DataCommand.RollSegment(UUID.fromString(topic.id()), 0, 0);
-    TieredTopic.eventually(
-        () -> {
-          var _ = group.accumulator().submitAndAwait(List.of(noEffect));
-          archiverOf(server).requestSnapshot(group.number());
-          assertThat(group.localLeader().orElseThrow().partitions())
-              .allMatch(partition -> partition.obsoleteBytes() == 0);
-        });
+    TieredTopic.eventually(() -> {
+      var _ = group.accumulator().submitAndAwait(List.of(noEffect));
+      archiverOf(server).requestSnapshot(group.number());
+      assertThat(group.localLeader().orElseThrow().partitions())
+          .allMatch(partition -> partition.obsoleteBytes() == 0);
+    });
   }
 
   /**
@@ -130,15 +128,14 @@ final class DamagedBucket {
    */
   static void awaitIdleBackup(EmbeddedDeployment server, TieredTopic topic) {
     int group = groupOf(server, topic).number();
-    TieredTopic.eventually(
-        () -> {
-          archiverOf(server).requestSnapshot(group);
-          RestorePoint point = assertDoesNotThrow(() -> archiverOf(server).backUpNow(false));
-          assertThat(point.groups())
-              .filteredOn(cut -> cut.group() == group)
-              .singleElement()
-              .matches(cut -> cut.snapshot().index() == cut.index());
-        });
+    TieredTopic.eventually(() -> {
+      archiverOf(server).requestSnapshot(group);
+      RestorePoint point = assertDoesNotThrow(() -> archiverOf(server).backUpNow(false));
+      assertThat(point.groups())
+          .filteredOn(cut -> cut.group() == group)
+          .singleElement()
+          .matches(cut -> cut.snapshot().index() == cut.index());
+    });
   }
 
   List<String> keysContaining(String text) throws IOException {

@@ -38,13 +38,11 @@ class DrainTest {
     nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock);
     nodes.createCluster("c1");
     nodes.setDisk(
-        HookedDisk.before(
-            (operation, path) -> {
-              if (List.of("open", "writeDurably").contains(operation)
-                  && path.startsWith(failingPath)) {
-                throw new IOException("injected failure");
-              }
-            }));
+        HookedDisk.before((operation, path) -> {
+          if (List.of("open", "writeDurably").contains(operation) && path.startsWith(failingPath)) {
+            throw new IOException("injected failure");
+          }
+        }));
     nodes.addNode(directory);
     post("/topic", "{'name':'t','partitions':3}");
     publishToAllPartitions();
@@ -74,10 +72,9 @@ class DrainTest {
     assertStandbyDoesNotCountTowardsQuorum();
 
     nodes.stop(2);
-    eventually(
-        () ->
-            assertThat(nodeList().findValuesAsString("detail"))
-                .anyMatch(detail -> detail.startsWith("broker 2 on node 2")));
+    eventually(() ->
+        assertThat(nodeList().findValuesAsString("detail"))
+            .anyMatch(detail -> detail.startsWith("broker 2 on node 2")));
     assertThat(raft(4).status(1).appliedIndex()).as("index on standby").isEqualTo(standbyIndex);
     nodes.start(3);
 
@@ -155,10 +152,9 @@ class DrainTest {
   }
 
   private void assertAllEventsAreStored() {
-    eventually(
-        () ->
-            assertThat(nodes.api(1).get("/search?topic=t").ok(200).findValuesAsString("value"))
-                .hasSize(published));
+    eventually(() ->
+        assertThat(nodes.api(1).get("/search?topic=t").ok(200).findValuesAsString("value"))
+            .hasSize(published));
   }
 
   /** Sends a request until it succeeds, as a client would during a failover. */

@@ -209,11 +209,10 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Creates a cluster with a broker on each node, and waits until all nodes are ready. */
   void createCluster(String name) {
     await()
-        .until(
-            () -> {
-              int status = api(1).post("/cluster", "{\"name\":\"" + name + "\"}").status();
-              return status == 201 || status == 409; // 409 if an earlier response was lost
-            });
+        .until(() -> {
+          int status = api(1).post("/cluster", "{\"name\":\"" + name + "\"}").status();
+          return status == 201 || status == 409; // 409 if an earlier response was lost
+        });
     awaitInSync();
   }
 
@@ -253,11 +252,10 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Transfers controller leadership to the given node and waits for the transfer to complete. */
   void moveControllerTo(int node) {
     await()
-        .until(
-            () -> {
-              TestQuorums.transferLeadership(nodes(controllerId()).quorum(), node);
-              return controllerId() == node;
-            });
+        .until(() -> {
+          TestQuorums.transferLeadership(nodes(controllerId()).quorum(), node);
+          return controllerId() == node;
+        });
   }
 
   /** Reassigns a broker of the first cluster, and waits until that has finished. */
@@ -270,13 +268,10 @@ final class EmbeddedNodes implements AutoCloseable {
         .changeTopology(
             new BeginReassignment(broker, node, view.topology().cellAssignments(broker)));
     await()
-        .until(
-            () ->
-                ids().stream()
-                    .allMatch(
-                        id ->
-                            nodes(id).quorum().view().topology().assignment(broker).node()
-                                == node));
+        .until(() ->
+            ids().stream()
+                .allMatch(
+                    id -> nodes(id).quorum().view().topology().assignment(broker).node() == node));
     awaitInSync();
   }
 

@@ -41,13 +41,12 @@ record ErasableTopic(Api api) {
     for (int batch = 0; batch < batches; batch++) {
       String events =
           Stream.of("bob", "ann", "bob", "bob", "ann")
-              .map(
-                  key ->
-                      "{'partition':%s,'key':'%s','value':'%s'}"
-                          .formatted(
-                              partition,
-                              key,
-                              (key.equals("ann") ? SECRET : "keep-") + "x".repeat(1000)))
+              .map(key ->
+                  "{'partition':%s,'key':'%s','value':'%s'}"
+                      .formatted(
+                          partition,
+                          key,
+                          (key.equals("ann") ? SECRET : "keep-") + "x".repeat(1000)))
               .collect(Collectors.joining(","));
       send("POST", "/events", "{'topic':'t','events':[" + events + "]}").ok(201);
     }
@@ -102,11 +101,10 @@ record ErasableTopic(Api api) {
   /** Waits until each partition has only its active segment on the disks. */
   void awaitOffloaded() {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(get("/topic/t").findValues("local_bytes"))
-                    .isNotEmpty()
-                    .allMatch(bytes -> bytes.asLong() <= SEGMENT_BYTES));
+        .untilAsserted(() ->
+            assertThat(get("/topic/t").findValues("local_bytes"))
+                .isNotEmpty()
+                .allMatch(bytes -> bytes.asLong() <= SEGMENT_BYTES));
   }
 
   /** Returns the segments that a partition has at its leader. */

@@ -78,13 +78,12 @@ class ErasureTest {
 
     try (var server = EmbeddedDeployment.open(data, settings())) {
       eventually()
-          .untilAsserted(
-              () -> {
-                for (String topic : List.of("trimmed", "expired", "compacted")) {
-                  server.api().post("/events", event(topic, "more")).ok(201);
-                }
-                assertThat(filesContaining(data, MARKER)).isEmpty();
-              });
+          .untilAsserted(() -> {
+            for (String topic : List.of("trimmed", "expired", "compacted")) {
+              server.api().post("/events", event(topic, "more")).ok(201);
+            }
+            assertThat(filesContaining(data, MARKER)).isEmpty();
+          });
       assertOtherEventsRemain(server.api());
     }
   }

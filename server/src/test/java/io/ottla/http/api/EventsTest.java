@@ -354,13 +354,10 @@ class EventsTest {
     List<JsonNode> responses = new ArrayList<>();
     Thread reader =
         Thread.ofVirtual()
-            .start(
-                () ->
-                    responses.add(
-                        api.get(
-                                "/events?topic=values&partition=0&wait_ms=50000&offset="
-                                    + endOffset)
-                            .ok(200)));
+            .start(() ->
+                responses.add(
+                    api.get("/events?topic=values&partition=0&wait_ms=50000&offset=" + endOffset)
+                        .ok(200)));
     api.post("/events", "{\"topic\":\"values\",\"partition\":0,\"value\":\"late\"}").ok(201);
     reader.join();
 
@@ -378,10 +375,9 @@ class EventsTest {
       Awaitility.await().until(() -> deployment.inFlightRequests() == 0);
       List<Thread> readers =
           Stream.of("topic=t&partition=0&offset=0", "consumer_id=" + consumer)
-              .map(
-                  query ->
-                      Thread.ofVirtual()
-                          .start(() -> responses.add(client.get("/events?wait_ms=60000&" + query))))
+              .map(query ->
+                  Thread.ofVirtual()
+                      .start(() -> responses.add(client.get("/events?wait_ms=60000&" + query))))
               .toList();
       Awaitility.await().until(() -> deployment.inFlightRequests() == 2);
 

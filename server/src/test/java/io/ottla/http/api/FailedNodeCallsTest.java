@@ -139,9 +139,8 @@ class FailedNodeCallsTest {
 
   @Test
   void failedDeletionOfProducersReportsItsCause() {
-    assertRejectedWithCause(
-        () ->
-            cluster().maintenance().producerExpiry().expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO));
+    assertRejectedWithCause(() ->
+        cluster().maintenance().producerExpiry().expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO));
   }
 
   @Test
@@ -174,11 +173,10 @@ class FailedNodeCallsTest {
 
   @Test
   void callThatKeepsFailingIsLoggedEvenIfTheCallerIgnoresIt() {
-    eventually(
-        () -> {
-          assertThat(nodes.nodes(4).peers().queryAll(new UnknownCommand())).isEmpty();
-          assertThat(warnings()).anyMatch(line -> line.contains("unknown_command"));
-        });
+    eventually(() -> {
+      assertThat(nodes.nodes(4).peers().queryAll(new UnknownCommand())).isEmpty();
+      assertThat(warnings()).anyMatch(line -> line.contains("unknown_command"));
+    });
   }
 
   @Test
@@ -190,9 +188,8 @@ class FailedNodeCallsTest {
   }
 
   private static void assertReportsCause(String path) {
-    eventually(
-        () ->
-            assertThat(nodes.api(4).get(path).text()).as(path).contains("node_call_failed", CAUSE));
+    eventually(() ->
+        assertThat(nodes.api(4).get(path).text()).as(path).contains("node_call_failed", CAUSE));
   }
 
   private static void assertRejectedWithCause(Executable request) {

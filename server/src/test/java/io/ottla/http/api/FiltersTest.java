@@ -222,11 +222,10 @@ class FiltersTest {
       stream.readBlock(HangTimeout.DURATION);
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/offset?group=" + topic).ok(200).findValuesAsString("lag"))
-                      .isNotEmpty()
-                      .containsOnly("0"));
+          .untilAsserted(() ->
+              assertThat(api.get("/offset?group=" + topic).ok(200).findValuesAsString("lag"))
+                  .isNotEmpty()
+                  .containsOnly("0"));
     }
   }
 
@@ -298,10 +297,9 @@ class FiltersTest {
   private void publish(int partition, String... values) {
     List<String> batch =
         Stream.of(values)
-            .map(
-                value ->
-                    "{'partition':%s,'key':'%s','value':'%s'}"
-                        .formatted(partition, value.charAt(0), value))
+            .map(value ->
+                "{'partition':%s,'key':'%s','value':'%s'}"
+                    .formatted(partition, value.charAt(0), value))
             .toList();
     send("POST", "/events", "{'topic':'$','events':" + batch + "}").ok(201);
   }

@@ -145,12 +145,11 @@ class FirstClusterOnNodesTest {
     var result = new FutureTask<>(creation);
     Thread thread = Thread.startVirtualThread(result);
     await()
-        .until(
-            () ->
-                result.isDone()
-                    || Stream.of(thread.getStackTrace())
-                        .map(StackTraceElement::getMethodName)
-                        .anyMatch("awaitReady"::equals));
+        .until(() ->
+            result.isDone()
+                || Stream.of(thread.getStackTrace())
+                    .map(StackTraceElement::getMethodName)
+                    .anyMatch("awaitReady"::equals));
     return result;
   }
 }

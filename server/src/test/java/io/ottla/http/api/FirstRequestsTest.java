@@ -37,10 +37,8 @@ class FirstRequestsTest {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Api.Response>> created =
           Stream.of("orders", "a", "b", "c", "d", "e")
-              .map(
-                  name ->
-                      executor.submit(
-                          () -> api.post("/topic", "{\"name\":\"%s\"}".formatted(name))))
+              .map(name ->
+                  executor.submit(() -> api.post("/topic", "{\"name\":\"%s\"}".formatted(name))))
               .toList();
       for (Future<Api.Response> response : created) {
         response.get().ok(201);

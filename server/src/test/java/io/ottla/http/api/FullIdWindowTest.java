@@ -115,16 +115,12 @@ class FullIdWindowTest {
     assertThat(problem.get("detail").asString()).contains("event_ids", "allow_shorter_id_window");
     assertStoredOnce("t", OLD_BATCH);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        send(
-                                "PATCH",
-                                "/cluster/c1",
-                                "{'num_brokers':6,'allow_shorter_id_window':true}")
-                            .ok(200)
-                            .get("brokers"))
-                    .hasSize(6));
+        .untilAsserted(() ->
+            assertThat(
+                    send("PATCH", "/cluster/c1", "{'num_brokers':6,'allow_shorter_id_window':true}")
+                        .ok(200)
+                        .get("brokers"))
+                .hasSize(6));
   }
 
   private static DataGroup dataGroup() {

@@ -113,12 +113,11 @@ class HistoryTest {
     api.post("/offset", reset.formatted(2)).ok(200);
 
     await()
-        .untilAsserted(
-            () -> {
-              JsonNode history = api.get("/history?group=r").ok(200);
-              assertThat(sum(history.get("published_events"))).isEqualTo(3);
-              assertThat(sum(history.get("consumed_events"))).isEqualTo(2);
-            });
+        .untilAsserted(() -> {
+          JsonNode history = api.get("/history?group=r").ok(200);
+          assertThat(sum(history.get("published_events"))).isEqualTo(3);
+          assertThat(sum(history.get("consumed_events"))).isEqualTo(2);
+        });
   }
 
   /**

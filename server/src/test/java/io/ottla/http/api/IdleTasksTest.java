@@ -38,13 +38,12 @@ class IdleTasksTest {
       AtomicLong previous = new AtomicLong();
       await()
           .pollInterval(IdleTracker.IDLE_POLL_INTERVAL)
-          .untilAsserted(
-              () -> {
-                busy.markActive();
-                long total =
-                    IntStream.rangeClosed(1, NODES).mapToLong(node -> taskRuns(nodes, node)).sum();
-                assertThat(total - previous.getAndSet(total)).isEqualTo(NODES);
-              });
+          .untilAsserted(() -> {
+            busy.markActive();
+            long total =
+                IntStream.rangeClosed(1, NODES).mapToLong(node -> taskRuns(nodes, node)).sum();
+            assertThat(total - previous.getAndSet(total)).isEqualTo(NODES);
+          });
 
       create(nodes, "/topic", "{'name':'later','cluster':'idle'}");
     }

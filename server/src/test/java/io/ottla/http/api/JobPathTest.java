@@ -231,13 +231,12 @@ class JobPathTest {
     for (int i = 0; i < WORKERS; i++) {
       var worker = new Worker(i % 3 + 1);
       worker.next(AckType.ACCEPT);
-      workers.add(
-          () -> {
-            for (int job = 0; job < JOBS_PER_WORKER; job++) {
-              worker.next(AckType.ACCEPT);
-            }
-            return null;
-          });
+      workers.add(() -> {
+        for (int job = 0; job < JOBS_PER_WORKER; job++) {
+          worker.next(AckType.ACCEPT);
+        }
+        return null;
+      });
     }
     Counts before = counts();
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -48,10 +48,9 @@ class KeyErasureOnNodesTest {
         topic.publish(partition, 15);
       }
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(topic.get("/topic/t").findValues("remote_bytes"))
-                      .allMatch(bytes -> bytes.asLong() > 0));
+          .untilAsserted(() ->
+              assertThat(topic.get("/topic/t").findValues("remote_bytes"))
+                  .allMatch(bytes -> bytes.asLong() > 0));
       assertThat(filesWithSecret(directory.resolve("bucket"))).isNotEmpty();
       assertThat(filesWithSecret(directory.resolve("node-2"))).isNotEmpty();
       var indexed = new KeyedTopic(nodes.api(1), "t");
@@ -66,10 +65,9 @@ class KeyErasureOnNodesTest {
       topic.awaitDelay(id, "bucket_unavailable");
       ErasureTest.eventually().until(() -> isOverdue(nodes));
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(topic.get("/problems").findValuesAsString("code"))
-                      .containsOnlyOnce("erasure_overdue", "erasure_waiting"));
+          .untilAsserted(() ->
+              assertThat(topic.get("/problems").findValuesAsString("code"))
+                  .containsOnlyOnce("erasure_overdue", "erasure_waiting"));
       MetricsPage.awaitProblem("erasure_overdue", nodes.api(nodes.controllerId()), "c");
       nodes.awaitInSync();
       nodes.stop(3);

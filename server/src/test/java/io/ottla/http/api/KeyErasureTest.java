@@ -472,15 +472,14 @@ class KeyErasureTest {
 
       assertThat(indexed.readAll("key=ann")).isEmpty();
       ErasureTest.eventually()
-          .untilAsserted(
-              () -> {
-                for (var file : before.entrySet()) {
-                  assertThat(
-                          Files.exists(file.getKey())
-                              && Arrays.equals(Files.readAllBytes(file.getKey()), file.getValue()))
-                      .isFalse();
-                }
-              });
+          .untilAsserted(() -> {
+            for (var file : before.entrySet()) {
+              assertThat(
+                      Files.exists(file.getKey())
+                          && Arrays.equals(Files.readAllBytes(file.getKey()), file.getValue()))
+                  .isFalse();
+            }
+          });
     }
   }
 
@@ -514,10 +513,9 @@ class KeyErasureTest {
       topic.awaitDelay(id, "bucket_unavailable");
       assertThat(topic.status(id).required("remaining_offsets").asLong()).isEqualTo(35);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(server.api().get("/problems?type=topic").ok(200).toString())
-                      .contains("erasure_waiting", "ottla topic erasures --cluster c t"));
+          .untilAsserted(() ->
+              assertThat(server.api().get("/problems?type=topic").ok(200).toString())
+                  .contains("erasure_waiting", "ottla topic erasures --cluster c t"));
       awaitProblem("erasure_waiting", server.api(), "t");
     }
     bucket.heal();
@@ -626,12 +624,10 @@ class KeyErasureTest {
       int number = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
       group = ClusterLayout.groups(cluster.identity()).get(number);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          ErasureTest.filesContaining(
-                              data.resolve("c/broker-1"), ErasableTopic.SECRET))
-                      .anyMatch(file -> file.toString().endsWith(".log")));
+          .untilAsserted(() ->
+              assertThat(
+                      ErasureTest.filesContaining(data.resolve("c/broker-1"), ErasableTopic.SECRET))
+                  .anyMatch(file -> file.toString().endsWith(".log")));
       topic.send("POST", "/cluster/c/brokers/1/stop", "{}").ok(200);
       topic.publish(0, 1);
       id = topic.startErasure();
@@ -740,9 +736,8 @@ class KeyErasureTest {
     DataGroup participant = cluster.dataGroup(cluster.view().topic("t").orElseThrow(), 0);
     String key =
         Stream.iterate(prefix, each -> each + "x")
-            .filter(
-                each ->
-                    GroupCoordinators.dataGroupOf(cluster, each).number() != participant.number())
+            .filter(each ->
+                GroupCoordinators.dataGroupOf(cluster, each).number() != participant.number())
             .findFirst()
             .orElseThrow();
     byte[] transaction =
@@ -753,10 +748,8 @@ class KeyErasureTest {
             .getBytes(StandardCharsets.UTF_8);
     participant.accumulator().close();
     await()
-        .until(
-            () ->
-                server.api().post("/transaction", transaction, "Idempotency-Key", key).status()
-                    < 300);
+        .until(() ->
+            server.api().post("/transaction", transaction, "Idempotency-Key", key).status() < 300);
     for (DataGroup group : cluster.dataGroups()) {
       Supplier<Stream<Long>> commitIndexes =
           () ->

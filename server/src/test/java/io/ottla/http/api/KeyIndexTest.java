@@ -34,9 +34,8 @@ class KeyIndexTest {
       long skipped = read.skippedBy(() -> assertThat(read.values("key=k7")).containsExactly(7));
       assertThat(unread.values("key=k7")).containsExactly(7);
       await()
-          .until(
-              () ->
-                  MetricsPage.read(server.api()).value("ottla_key_index_pending_partitions") == 0);
+          .until(() ->
+              MetricsPage.read(server.api()).value("ottla_key_index_pending_partitions") == 0);
 
       assertThat(skipped).isEqualTo(299);
       assertThat(KeyedTopic.indexFiles(directory, unread.id())).isEmpty();

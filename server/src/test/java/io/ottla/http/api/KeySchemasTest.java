@@ -74,11 +74,10 @@ class KeySchemasTest {
 
     assertThat(events(READ))
         .hasSize(4)
-        .allSatisfy(
-            event -> {
-              assertThat(event.get("key")).hasToString(expand(key));
-              assertThat(event.get("key_schema_id").asInt()).isEqualTo(id);
-            });
+        .allSatisfy(event -> {
+          assertThat(event.get("key")).hasToString(expand(key));
+          assertThat(event.get("key_schema_id").asInt()).isEqualTo(id);
+        });
     JsonNode raw = events(READ + "&raw=true");
     assertThat(raw).map(KeySchemasTest::storedKey).containsOnly(framed(id, payload));
     assertThat(raw.findValues("partition")).containsOnly(raw.get(0).get("partition"));

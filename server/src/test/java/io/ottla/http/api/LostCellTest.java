@@ -139,10 +139,9 @@ class LostCellTest {
     }
     for (int node : lost) {
       Path cluster = directory.resolve("node-" + node).resolve("c1");
-      eventually(
-          () ->
-              assertThat(new SystemDisk().list(cluster))
-                  .anyMatch(path -> path.toString().endsWith("-replaced")));
+      eventually(() ->
+          assertThat(new SystemDisk().list(cluster))
+              .anyMatch(path -> path.toString().endsWith("-replaced")));
     }
     nodes.awaitInSync();
     assertEveryNodeReads("t", lostPartition, "kept", "new");
@@ -168,19 +167,14 @@ class LostCellTest {
 
     recoverWithTwoNewNodes(api);
 
-    eventually(
-        () ->
-            assertThat(
-                    ServiceResult.of(
-                            () ->
-                                cluster()
-                                    .dataGroup(4)
-                                    .queryLeader(new ListUnfinishedTransactions()))
-                        .toOptional()
-                        .map(
-                            state ->
-                                state.written().stream().map(TransactionKey::producerId).toList()))
-                .contains(List.of()));
+    eventually(() ->
+        assertThat(
+                ServiceResult.of(
+                        () -> cluster().dataGroup(4).queryLeader(new ListUnfinishedTransactions()))
+                    .toOptional()
+                    .map(
+                        state -> state.written().stream().map(TransactionKey::producerId).toList()))
+            .contains(List.of()));
     publishToAll(api, "wide", 6, "new");
     assertEveryNodeReads("wide", partitionInGroup("wide", 4), "kept", "new");
     nodes.awaitInSync();
@@ -248,11 +242,10 @@ class LostCellTest {
     for (FutureTask<Boolean> replacement : replacements) {
       replacement.get();
     }
-    eventually(
-        () ->
-            assertThat(api.post("/cell/recover", "{}").ok(200).findValues("obstacle"))
-                .isNotEmpty()
-                .allMatch(JsonNode::isNull));
+    eventually(() ->
+        assertThat(api.post("/cell/recover", "{}").ok(200).findValues("obstacle"))
+            .isNotEmpty()
+            .allMatch(JsonNode::isNull));
     eventually(() -> api.post("/cell/recover", "{\"execute\":true}").ok(200));
   }
 
@@ -323,11 +316,10 @@ class LostCellTest {
   private FutureTask<Boolean> startEmpty(int node) throws IOException {
     new SystemDisk().deleteTree(directory.resolve("node-" + node));
     FutureTask<Boolean> start =
-        new FutureTask<>(
-            () -> {
-              nodes.start(node);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          nodes.start(node);
+          return true;
+        });
     Thread.ofPlatform().daemon().start(start);
     return start;
   }
@@ -335,11 +327,10 @@ class LostCellTest {
   /** Waits until a dry run reports the nodes as lost, and the metadata group as surviving. */
   private static JsonNode awaitPlan(Api api, List<Integer> lost) {
     List<JsonNode> plans = new ArrayList<>();
-    eventually(
-        () -> {
-          plans.add(api.post("/cell/recover", "{\"lost\":%s}".formatted(lost)).ok(200));
-          assertThat(plans.getLast().at("/cells/0/groups")).hasSize(4);
-        });
+    eventually(() -> {
+      plans.add(api.post("/cell/recover", "{\"lost\":%s}".formatted(lost)).ok(200));
+      assertThat(plans.getLast().at("/cells/0/groups")).hasSize(4);
+    });
     return plans.getLast();
   }
 

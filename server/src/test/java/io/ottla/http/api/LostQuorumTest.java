@@ -37,10 +37,9 @@ class LostQuorumTest {
       eventually(
           () -> assertThat(api.post("/node/2/replace", "{}").text()).contains("recover-quorum"));
       publish(api, 2);
-      eventually(
-          () ->
-              assertThat(api.get("/events?cluster=missing&topic=t&partition=0").text())
-                  .contains("no controller"));
+      eventually(() ->
+          assertThat(api.get("/events?cluster=missing&topic=t&partition=0").text())
+              .contains("no controller"));
 
       assertThat(api.post("/quorum/recover", "{}").ok(200).get("lost")).hasToString("[1,2]");
       api.post("/quorum/recover", "{\"lost\":[1,2],\"execute\":true}").ok(200);
@@ -73,15 +72,12 @@ class LostQuorumTest {
 
       cluster.submit(split, HangTimeout.DURATION);
 
-      eventually(
-          () ->
-              assertThat(nodes.nodes(1).quorum().view().clusters().getFirst().identity().brokers())
-                  .hasSize(6));
+      eventually(() ->
+          assertThat(nodes.nodes(1).quorum().view().clusters().getFirst().identity().brokers())
+              .hasSize(6));
       publishToSixPartitions(api, "after");
-      eventually(
-          () ->
-              assertThat(api.get("/search?topic=t").ok(200).findValuesAsString("value"))
-                  .hasSize(12));
+      eventually(() ->
+          assertThat(api.get("/search?topic=t").ok(200).findValuesAsString("value")).hasSize(12));
     }
   }
 
@@ -95,11 +91,10 @@ class LostQuorumTest {
 
   private static void replaceSecondNode(EmbeddedNodes nodes, Api api) throws Exception {
     FutureTask<Boolean> replacement =
-        new FutureTask<>(
-            () -> {
-              nodes.start(2);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          nodes.start(2);
+          return true;
+        });
     Thread.ofPlatform().daemon().start(replacement);
     eventually(() -> api.post("/node/2/replace", "{}").ok(200));
     replacement.get();

@@ -54,109 +54,102 @@ class LostResponsesTest {
   @ParameterizedTest
   @CsvSource({"true, true", "true, false", "false, true", "false, false"})
   void consumerThatCommitsEachResponse(boolean autoCommit, boolean sendsCursor) throws IOException {
-    loseEachResponse(
-        () -> {
-          var consumer = new Consumer(create("'auto_commit':" + autoCommit), sendsCursor);
-          publishEvents();
-          List<Integer> values = consumer.drain();
-          client.delete("/consumer/" + consumer.id);
-          assertThat(api.get("/group/" + name).ok(200).get("lag").asInt()).isZero();
-          return values;
-        });
+    loseEachResponse(() -> {
+      var consumer = new Consumer(create("'auto_commit':" + autoCommit), sendsCursor);
+      publishEvents();
+      List<Integer> values = consumer.drain();
+      client.delete("/consumer/" + consumer.id);
+      assertThat(api.get("/group/" + name).ok(200).get("lag").asInt()).isZero();
+      return values;
+    });
   }
 
   @Test
   void consumerThatLeavesCommitsToAutoCommit() throws IOException {
-    loseEachResponse(
-        () -> {
-          var consumer = new Consumer(create("'auto_commit':true"), true);
-          publishEvents();
-          List<Integer> values = new ArrayList<>(consumer.poll());
-          values.addAll(consumer.poll());
-          consumer.poll();
-          client.delete("/consumer/" + consumer.id);
-          // The first consumer never confirmed its last response, so its successor gets it.
-          values.addAll(new Consumer(create("'auto_commit':true"), true).drain());
-          return values;
-        });
+    loseEachResponse(() -> {
+      var consumer = new Consumer(create("'auto_commit':true"), true);
+      publishEvents();
+      List<Integer> values = new ArrayList<>(consumer.poll());
+      values.addAll(consumer.poll());
+      consumer.poll();
+      client.delete("/consumer/" + consumer.id);
+      // The first consumer never confirmed its last response, so its successor gets it.
+      values.addAll(new Consumer(create("'auto_commit':true"), true).drain());
+      return values;
+    });
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "&group=#"})
   void consumerThatIsCreatedByItsFirstRead(String query) throws IOException {
-    loseEachResponse(
-        () -> {
-          publishEvents();
-          JsonNode first = client.get(named("/events?topic=#&max_events=1" + query));
-          var consumer = new Consumer(first, false);
-          List<Integer> values = new ArrayList<>(valuesOf(first));
-          consumer.commit();
-          values.addAll(consumer.drain());
-          return values;
-        });
+    loseEachResponse(() -> {
+      publishEvents();
+      JsonNode first = client.get(named("/events?topic=#&max_events=1" + query));
+      var consumer = new Consumer(first, false);
+      List<Integer> values = new ArrayList<>(valuesOf(first));
+      consumer.commit();
+      values.addAll(consumer.drain());
+      return values;
+    });
   }
 
   @Test
   void groupThatStartsAtLatest() throws IOException {
-    loseEachResponse(
-        () -> {
-          publish(EVENTS);
-          published.clear();
-          var consumer = new Consumer(create("'from':'latest'"), true);
-          publishEvents();
-          return consumer.drain();
-        });
+    loseEachResponse(() -> {
+      publish(EVENTS);
+      published.clear();
+      var consumer = new Consumer(create("'from':'latest'"), true);
+      publishEvents();
+      return consumer.drain();
+    });
   }
 
   @ParameterizedTest
   @CsvSource({"true, true", "false, true", "false, false"})
   void groupThatRebalances(boolean autoCommit, boolean sendsCursor) throws IOException {
-    loseEachResponse(
-        () -> {
-          var first = new Consumer(create("'auto_commit':" + autoCommit), sendsCursor);
-          publishEvents();
-          List<Integer> values = new ArrayList<>(first.process());
-          var second = new Consumer(create("'auto_commit':" + autoCommit), sendsCursor);
-          values.addAll(first.process());
-          values.addAll(first.process());
-          publishEvents();
-          values.addAll(second.process());
-          assertThat(second.last.get("assignment")).hasSize(1);
-          client.onLoss(() -> {});
-          values.addAll(first.drain());
-          values.addAll(second.drain());
-          return values;
-        });
+    loseEachResponse(() -> {
+      var first = new Consumer(create("'auto_commit':" + autoCommit), sendsCursor);
+      publishEvents();
+      List<Integer> values = new ArrayList<>(first.process());
+      var second = new Consumer(create("'auto_commit':" + autoCommit), sendsCursor);
+      values.addAll(first.process());
+      values.addAll(first.process());
+      publishEvents();
+      values.addAll(second.process());
+      assertThat(second.last.get("assignment")).hasSize(1);
+      client.onLoss(() -> {});
+      values.addAll(first.drain());
+      values.addAll(second.drain());
+      return values;
+    });
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void consumerThatSeeksBack(boolean sendsCursor) throws IOException {
-    loseEachResponse(
-        () -> {
-          var consumer = new Consumer(create("'auto_commit':false"), sendsCursor);
-          publishEvents();
-          consumer.process();
-          consumer.process();
-          consumer.receive(client.post("/consumer/" + consumer.id + "/seek", "{'to':'earliest'}"));
-          return consumer.drain();
-        });
+    loseEachResponse(() -> {
+      var consumer = new Consumer(create("'auto_commit':false"), sendsCursor);
+      publishEvents();
+      consumer.process();
+      consumer.process();
+      consumer.receive(client.post("/consumer/" + consumer.id + "/seek", "{'to':'earliest'}"));
+      return consumer.drain();
+    });
   }
 
   @Test
   void readerWithoutConsumer() throws IOException {
-    loseEachResponse(
-        () -> {
-          publishEvents();
-          String path = named("/events?topic=#&partition=all&max_events=2");
-          List<Integer> values = new ArrayList<>();
-          JsonNode page = client.get(path);
-          while (!page.get("events").isEmpty()) {
-            values.addAll(valuesOf(page));
-            page = client.get(path + "&cursor=" + page.get("cursor").asString());
-          }
-          return values;
-        });
+    loseEachResponse(() -> {
+      publishEvents();
+      String path = named("/events?topic=#&partition=all&max_events=2");
+      List<Integer> values = new ArrayList<>();
+      JsonNode page = client.get(path);
+      while (!page.get("events").isEmpty()) {
+        values.addAll(valuesOf(page));
+        page = client.get(path + "&cursor=" + page.get("cursor").asString());
+      }
+      return values;
+    });
   }
 
   @ParameterizedTest
@@ -170,92 +163,85 @@ class LostResponsesTest {
     "NDJSON, auto_commit=false&consumer_id="
   })
   void stream(StreamFormat format, String query) throws IOException {
-    loseEachResponse(
-        () -> {
-          String id =
-              query.endsWith("=") ? create("'from':'earliest'").get("consumer_id") + "" : "";
-          publishEvents();
-          String path = named("/events?max_events=1&" + query + id);
-          return client.stream(format, path, published.size()).stream()
-              .map(event -> event.get("value").asInt())
-              .toList();
-        });
+    loseEachResponse(() -> {
+      String id = query.endsWith("=") ? create("'from':'earliest'").get("consumer_id") + "" : "";
+      publishEvents();
+      String path = named("/events?max_events=1&" + query + id);
+      return client.stream(format, path, published.size()).stream()
+          .map(event -> event.get("value").asInt())
+          .toList();
+    });
   }
 
   @ParameterizedTest
   @CsvSource({"1, 1, true", "1, 2, false", "2, 2, true", "40, 1, false"})
   void worker(int maxDeliveries, int maxEvents, boolean acceptsWithTake) throws IOException {
-    loseEachResponse(
-        () -> {
-          createQueue(maxDeliveries);
-          publishEvents();
-          List<Integer> values = new ArrayList<>();
-          String fields = "'max_events':" + maxEvents;
-          JsonNode job = take(fields);
-          while (!job.get("events").isEmpty()) {
-            assertThat(job.findValuesAsString("delivery")).containsOnly("1");
-            values.addAll(valuesOf(job));
-            String accept = "'accept':" + job.get("lease");
-            if (!acceptsWithTake) {
-              assertThat(client.post(named("/queue/#/ack"), "{" + accept + "}").get("lost"))
-                  .isEmpty();
-            }
-            job = take(acceptsWithTake ? fields + "," + accept : fields);
-            assertThat(job.get("lost")).isEmpty();
-          }
-          assertThat(api.get("/queue/" + name).ok(200).get("accepted").asInt())
-              .isEqualTo(published.size());
-          return values;
-        });
+    loseEachResponse(() -> {
+      createQueue(maxDeliveries);
+      publishEvents();
+      List<Integer> values = new ArrayList<>();
+      String fields = "'max_events':" + maxEvents;
+      JsonNode job = take(fields);
+      while (!job.get("events").isEmpty()) {
+        assertThat(job.findValuesAsString("delivery")).containsOnly("1");
+        values.addAll(valuesOf(job));
+        String accept = "'accept':" + job.get("lease");
+        if (!acceptsWithTake) {
+          assertThat(client.post(named("/queue/#/ack"), "{" + accept + "}").get("lost")).isEmpty();
+        }
+        job = take(acceptsWithTake ? fields + "," + accept : fields);
+        assertThat(job.get("lost")).isEmpty();
+      }
+      assertThat(api.get("/queue/" + name).ok(200).get("accepted").asInt())
+          .isEqualTo(published.size());
+      return values;
+    });
   }
 
   @Test
   void transactionFromTopicToTopic() throws IOException {
-    loseEachResponse(
-        () -> {
-          createTopic("#-out");
-          var consumer = new Consumer(create("'auto_commit':false"), true);
-          publishEvents();
-          for (List<Integer> input = consumer.poll(); !input.isEmpty(); input = consumer.poll()) {
-            String fields = "'consumer_id':" + consumer.id + ",'cursor':'" + consumer.cursor + "'";
-            client.post("/transaction", "{" + fields + "," + output(input) + "}");
-          }
-          return storedOutput();
-        });
+    loseEachResponse(() -> {
+      createTopic("#-out");
+      var consumer = new Consumer(create("'auto_commit':false"), true);
+      publishEvents();
+      for (List<Integer> input = consumer.poll(); !input.isEmpty(); input = consumer.poll()) {
+        String fields = "'consumer_id':" + consumer.id + ",'cursor':'" + consumer.cursor + "'";
+        client.post("/transaction", "{" + fields + "," + output(input) + "}");
+      }
+      return storedOutput();
+    });
   }
 
   @Test
   void transactionFromQueue() throws IOException {
-    loseEachResponse(
-        () -> {
-          createTopic("#-out");
-          createQueue(1);
-          publishEvents();
-          JsonNode job = take("'max_events':2");
-          while (!job.get("events").isEmpty()) {
-            String fields = named("'queue':'#','accept':") + job.get("lease");
-            client.post("/transaction", "{" + fields + "," + output(valuesOf(job)) + "}");
-            job = take("'max_events':2");
-          }
-          return storedOutput();
-        });
+    loseEachResponse(() -> {
+      createTopic("#-out");
+      createQueue(1);
+      publishEvents();
+      JsonNode job = take("'max_events':2");
+      while (!job.get("events").isEmpty()) {
+        String fields = named("'queue':'#','accept':") + job.get("lease");
+        client.post("/transaction", "{" + fields + "," + output(valuesOf(job)) + "}");
+        job = take("'max_events':2");
+      }
+      return storedOutput();
+    });
   }
 
   @Test
   void publisherWithKeysAndSequences() throws IOException {
-    loseEachResponse(
-        () -> {
-          createTopic("#-out");
-          String producer =
-              "?producer_id=" + client.post("/producer", named("{'name':'#'}")).get("producer_id");
-          String event = named("{'topic':'#-out','value':%d}");
-          client.post("/events", event.formatted(0), "Idempotency-Key", name);
-          client.post("/events" + producer + "&sequence=0", event.formatted(1));
-          client.post("/transaction", "{" + output(List.of(2)) + "}", "Idempotency-Key", name);
-          client.post("/transaction" + producer + "&sequence=1", "{" + output(List.of(3)) + "}");
-          published.addAll(List.of(0, 1, 2, 3));
-          return storedOutput();
-        });
+    loseEachResponse(() -> {
+      createTopic("#-out");
+      String producer =
+          "?producer_id=" + client.post("/producer", named("{'name':'#'}")).get("producer_id");
+      String event = named("{'topic':'#-out','value':%d}");
+      client.post("/events", event.formatted(0), "Idempotency-Key", name);
+      client.post("/events" + producer + "&sequence=0", event.formatted(1));
+      client.post("/transaction", "{" + output(List.of(2)) + "}", "Idempotency-Key", name);
+      client.post("/transaction" + producer + "&sequence=1", "{" + output(List.of(3)) + "}");
+      published.addAll(List.of(0, 1, 2, 3));
+      return storedOutput();
+    });
   }
 
   private void loseEachResponse(Flow flow) throws IOException {

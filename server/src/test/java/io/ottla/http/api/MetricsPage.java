@@ -46,13 +46,11 @@ record MetricsPage(Map<String, Family> families) {
    */
   static void awaitProblem(String code, Api api, String name) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(api.get("/metrics?names=ottla_problems").text().lines())
-                    .anyMatch(
-                        line ->
-                            line.contains("code=\"" + code + "\"")
-                                && line.contains("name=\"" + name + "\"")));
+        .untilAsserted(() ->
+            assertThat(api.get("/metrics?names=ottla_problems").text().lines())
+                .anyMatch(line ->
+                    line.contains("code=\"" + code + "\"")
+                        && line.contains("name=\"" + name + "\"")));
   }
 
   static MetricsPage parse(String text) {

@@ -100,28 +100,26 @@ class MetricsReferenceTest {
     api.get("/nothing").problem(404, "route_not_found");
     Map<String, MetricsPage.Family> families = new LinkedHashMap<>();
     await() // lag is exported only while the coordinator has a leader
-        .until(
-            () -> {
-              families.putAll(MetricsPage.read(api).families());
-              return families.containsKey("ottla_consumer_group_lag_seconds")
-                  && families.containsKey("ottla_webhooks_waiting")
-                  && families.containsKey("ottla_problems")
-                  && families.containsKey("ottla_queue_events");
-            });
+        .until(() -> {
+          families.putAll(MetricsPage.read(api).families());
+          return families.containsKey("ottla_consumer_group_lag_seconds")
+              && families.containsKey("ottla_webhooks_waiting")
+              && families.containsKey("ottla_problems")
+              && families.containsKey("ottla_queue_events");
+        });
     InstantSource clock = InstantSource.system();
     try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
       MetricsPage.read(nodes.api(1)).families().forEach(families::putIfAbsent);
       // This metric needs a received request, which a leader may lack. At most one node leads.
       String requests = "ottla_node_requests_total";
       await()
-          .until(
-              () -> {
-                for (int node : new int[] {1, 2}) {
-                  var family = MetricsPage.read(nodes.api(node)).families().get(requests);
-                  families.computeIfAbsent(requests, _ -> family);
-                }
-                return families.containsKey(requests);
-              });
+          .until(() -> {
+            for (int node : new int[] {1, 2}) {
+              var family = MetricsPage.read(nodes.api(node)).families().get(requests);
+              families.computeIfAbsent(requests, _ -> family);
+            }
+            return families.containsKey(requests);
+          });
     }
     collectBucketMetrics(directory.resolve("with-bucket"), families);
     page = new MetricsPage(families);
@@ -258,9 +256,8 @@ class MetricsReferenceTest {
           .results()
           .map(MatchResult::group)
           .filter(identifier -> !known.contains(identifier))
-          .forEach(
-              identifier ->
-                  unknown.computeIfAbsent(expression, _ -> new TreeSet<>()).add(identifier));
+          .forEach(identifier ->
+              unknown.computeIfAbsent(expression, _ -> new TreeSet<>()).add(identifier));
     }
     return unknown;
   }

@@ -137,16 +137,15 @@ class MetricsTest {
     api.post("/topic", "{\"name\":\"quiet\"}").ok(201);
 
     await()
-        .untilAsserted(
-            () -> {
-              MetricsPage before = MetricsPage.read(api);
-              api.get("/events?topic=quiet&wait_ms=300").ok(200);
-              MetricsPage after = MetricsPage.read(api);
+        .untilAsserted(() -> {
+          MetricsPage before = MetricsPage.read(api);
+          api.get("/events?topic=quiet&wait_ms=300").ok(200);
+          MetricsPage after = MetricsPage.read(api);
 
-              assertThat(increase(before, after, "ottla_poll_duration_seconds_count")).isPositive();
-              assertThat(increase(before, after, "ottla_poll_duration_seconds_sum"))
-                  .isBetween(0.0, 0.2);
-            });
+          assertThat(increase(before, after, "ottla_poll_duration_seconds_count")).isPositive();
+          assertThat(increase(before, after, "ottla_poll_duration_seconds_sum"))
+              .isBetween(0.0, 0.2);
+        });
   }
 
   private static double increase(MetricsPage before, MetricsPage after, String name) {
@@ -183,15 +182,13 @@ class MetricsTest {
     api.post("/cluster/broken/brokers/3/stop", "{\"mode\":\"crash\"}").ok(200);
 
     await()
-        .untilAsserted(
-            () -> {
-              MetricsPage page = MetricsPage.read(api);
-              assertThat(hasLeader(page, "broken")).isZero();
-              assertThat(hasLeader(page, "m")).isEqualTo(1);
-              assertThat(page.value("ottla_ready")).isZero();
-              assertThat(page.value("ottla_broker_up", "cluster", "broken", "broker", "2"))
-                  .isZero();
-            });
+        .untilAsserted(() -> {
+          MetricsPage page = MetricsPage.read(api);
+          assertThat(hasLeader(page, "broken")).isZero();
+          assertThat(hasLeader(page, "m")).isEqualTo(1);
+          assertThat(page.value("ottla_ready")).isZero();
+          assertThat(page.value("ottla_broker_up", "cluster", "broken", "broker", "2")).isZero();
+        });
     assertThat(api.delete("/cluster/broken").status()).isEqualTo(204);
   }
 

@@ -140,11 +140,10 @@ class MinimalRequestsTest {
 
     assertThat(responses)
         .map(JsonNode::toString)
-        .allSatisfy(
-            response ->
-                assertThat(response)
-                    .contains("retention_ms")
-                    .doesNotContain("retention_policies", "retention_hours", "replica_details"));
+        .allSatisfy(response ->
+            assertThat(response)
+                .contains("retention_ms")
+                .doesNotContain("retention_policies", "retention_hours", "replica_details"));
     assertThat(api.get("/topic/brief").ok(200).at("/partition_details/0/replica_details"))
         .hasSize(1);
   }

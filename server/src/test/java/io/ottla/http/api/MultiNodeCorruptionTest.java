@@ -220,9 +220,8 @@ class MultiNodeCorruptionTest {
 
   private void awaitAllReplicasIntact() {
     await()
-        .untilAsserted(
-            () ->
-                NODE_IDS.forEach(node -> assertThat(segment(node)).hasBinaryContent(intactBytes)));
+        .untilAsserted(() ->
+            NODE_IDS.forEach(node -> assertThat(segment(node)).hasBinaryContent(intactBytes)));
   }
 
   private void flipBit(int node, int offset) throws IOException {

@@ -153,30 +153,28 @@ class NodesTest {
   @Test
   void everyNodeReportsThatGroupsHaveLeaders() {
     for (int node : NODE_IDS) {
-      eventually(
-          () -> {
-            MetricsPage page = metrics(node);
-            for (int group = 0; group <= 3; group++) {
-              assertThat(page.value("ottla_raft_group_has_leader", "raft_group", "" + group))
-                  .as("group %d at node %d", group, node)
-                  .isEqualTo(1);
-            }
-          });
+      eventually(() -> {
+        MetricsPage page = metrics(node);
+        for (int group = 0; group <= 3; group++) {
+          assertThat(page.value("ottla_raft_group_has_leader", "raft_group", "" + group))
+              .as("group %d at node %d", group, node)
+              .isEqualTo(1);
+        }
+      });
     }
   }
 
   @Test
   void everyNodeReturnsAuditLogOfController() {
-    eventually(
-        () -> {
-          int controller = nodes.controllerId();
-          nodes.api(controller % 3 + 1).post("/topic", "{\"name\":\"a b\"}").invalid("name");
-          for (int node : NODE_IDS) {
-            JsonNode audit = nodes.api(node).get("/audit?outcome=failed&limit=1").ok(200);
-            assertThat(audit.get("node").asInt()).isEqualTo(controller);
-            assertThat(audit.get("entries").get(0).get("resource").asString()).isEqualTo("a b");
-          }
-        });
+    eventually(() -> {
+      int controller = nodes.controllerId();
+      nodes.api(controller % 3 + 1).post("/topic", "{\"name\":\"a b\"}").invalid("name");
+      for (int node : NODE_IDS) {
+        JsonNode audit = nodes.api(node).get("/audit?outcome=failed&limit=1").ok(200);
+        assertThat(audit.get("node").asInt()).isEqualTo(controller);
+        assertThat(audit.get("entries").get(0).get("resource").asString()).isEqualTo("a b");
+      }
+    });
   }
 
   @Test
@@ -220,12 +218,11 @@ class NodesTest {
     int follower = nodes.controllerId() % 3 + 1;
     double before = metrics(follower).value("ottla_forwarded_request_duration_seconds_count");
 
-    eventually(
-        () -> {
-          nodes.api(follower).get("/topic").ok(200);
-          assertThat(metrics(follower).value("ottla_forwarded_request_duration_seconds_count"))
-              .isGreaterThan(before);
-        });
+    eventually(() -> {
+      nodes.api(follower).get("/topic").ok(200);
+      assertThat(metrics(follower).value("ottla_forwarded_request_duration_seconds_count"))
+          .isGreaterThan(before);
+    });
   }
 
   @Test
@@ -235,12 +232,11 @@ class NodesTest {
 
     nodes.nodes(follower).controllerClient().replicateTokens("", tokens);
 
-    eventually(
-        () -> {
-          for (int node : NODE_IDS) {
-            assertThat(nodes.nodes(node).quorum().view().tokens().equals(tokens)).isTrue();
-          }
-        });
+    eventually(() -> {
+      for (int node : NODE_IDS) {
+        assertThat(nodes.nodes(node).quorum().view().tokens().equals(tokens)).isTrue();
+      }
+    });
   }
 
   private static void assertReportedAsNotChecked(int stopped, int survivor) {
@@ -267,11 +263,9 @@ class NodesTest {
     nodes.stop(controller);
     // A stopping controller may have transferred its leadership to the survivor.
     await().until(() -> !nodes.nodes(survivor).quorum().isController());
-    eventually(
-        () ->
-            assertThat(
-                    nodes.api(survivor).get("/health/ready").problem(503, "not_ready").toString())
-                .contains("this node is isolated"));
+    eventually(() ->
+        assertThat(nodes.api(survivor).get("/health/ready").problem(503, "not_ready").toString())
+            .contains("this node is isolated"));
 
     awaitProblem("no_controller", nodes.api(survivor), "");
     nodes.api(survivor).get("/health/ready?scope=node").problem(503, "not_ready");

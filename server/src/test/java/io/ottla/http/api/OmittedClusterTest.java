@@ -381,10 +381,9 @@ class OmittedClusterTest {
       createNamesakes(api, 1);
 
       Stream.of("live", "staging")
-          .map(
-              cluster ->
-                  CompletableFuture.runAsync(
-                      () -> createTopic(api, "t", cluster).ok(201), Thread::startVirtualThread))
+          .map(cluster ->
+              CompletableFuture.runAsync(
+                  () -> createTopic(api, "t", cluster).ok(201), Thread::startVirtualThread))
           .toList()
           .forEach(CompletableFuture::join);
       delete(api, "/topic/t");

@@ -105,12 +105,10 @@ final class OpenApiResponseValidator {
               .text()
               .lines()
               .filter(line -> line.startsWith(SSE_DATA_PREFIX))
-              .forEach(
-                  line ->
-                      violations.addAll(
-                          validate(
-                              content.get("x-line-schema"),
-                              line.substring(SSE_DATA_PREFIX.length()))));
+              .forEach(line ->
+                  violations.addAll(
+                      validate(
+                          content.get("x-line-schema"), line.substring(SSE_DATA_PREFIX.length()))));
       default -> {
         // HTML, plain text and images have no schema.
       }

@@ -93,18 +93,16 @@ class OpenApiTest {
   /** Ends the server's wait for Kafka listeners, which this fixture does not start. */
   private static void assertSucceedsWithoutKafkaListeners(ApiRequest example) throws Exception {
     var request =
-        new FutureTask<>(
-            () -> {
-              assertSucceeds(example);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          assertSucceeds(example);
+          return true;
+        });
     Thread.startVirtualThread(request);
     await()
-        .until(
-            () -> {
-              DEPLOYMENT.disableKafkaPorts();
-              return request.isDone();
-            });
+        .until(() -> {
+          DEPLOYMENT.disableKafkaPorts();
+          return request.isDone();
+        });
     request.get();
   }
 

@@ -51,9 +51,8 @@ class PartialRestoreTest {
     assertThat(restored.required("lost").findValuesAsString("last_offset"))
         .containsExactly("4", "34");
     List<Integer> rest = range(5, 36).stream().filter(value -> value / 5 != 6).toList();
-    eventually(
-        () ->
-            assertThat(valuesOf(new TieredTopic(api, "clicks").read("offset=0"))).isEqualTo(rest));
+    eventually(() ->
+        assertThat(valuesOf(new TieredTopic(api, "clicks").read("offset=0"))).isEqualTo(rest));
   }
 
   @Test

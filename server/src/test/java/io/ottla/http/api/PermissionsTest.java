@@ -577,14 +577,13 @@ class PermissionsTest {
             BodyHandlers.ofInputStream());
     assertThat(stream.statusCode()).isEqualTo(200);
     CompletableFuture<Void> streamEnded =
-        CompletableFuture.runAsync(
-            () -> {
-              try (InputStream body = stream.body()) {
-                body.readAllBytes();
-              } catch (IOException e) {
-                // Expected: the server closed the stream.
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          try (InputStream body = stream.body()) {
+            body.readAllBytes();
+          } catch (IOException e) {
+            // Expected: the server closed the stream.
+          }
+        });
     CompletableFuture<HttpResponse<String>> longPoll =
         CLIENT.sendAsync(
             request("guest", "GET", "/events?topic=other&wait_ms=50000").build(),

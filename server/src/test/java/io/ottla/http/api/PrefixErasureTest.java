@@ -223,10 +223,8 @@ class PrefixErasureTest {
         .until(
             () ->
                 nodes.ids().stream()
-                    .map(
-                        node ->
-                            ServiceResult.of(
-                                () -> request.apply(transactions(node), cluster(node))))
+                    .map(node ->
+                        ServiceResult.of(() -> request.apply(transactions(node), cluster(node))))
                     .flatMap(result -> result.toOptional().flatMap(TransactionOutcome::id).stream())
                     .findFirst(),
             Optional::isPresent)
@@ -289,19 +287,17 @@ class PrefixErasureTest {
   private void assertDeliversDueEvents(String queue, String outcome) {
     List<String> values = new ArrayList<>();
     eventually()
-        .untilAsserted(
-            () -> {
-              JsonNode job =
-                  send("POST", "/queue/" + queue + "/take", "{'max_events':100}").ok(200);
-              if (!job.get("events").isEmpty()) {
-                values.addAll(job.findValuesAsString("value"));
-                String ack = "{'%s':%s}".formatted(outcome, job.get("lease"));
-                send("POST", "/queue/" + queue + "/ack", ack).ok(200);
-              }
-              assertThat(values)
-                  .containsExactlyInAnyOrderElementsOf(remaining(Batch.FIRST, Batch.SECOND));
-              assertThat(count(queue, "ready")).isZero();
-            });
+        .untilAsserted(() -> {
+          JsonNode job = send("POST", "/queue/" + queue + "/take", "{'max_events':100}").ok(200);
+          if (!job.get("events").isEmpty()) {
+            values.addAll(job.findValuesAsString("value"));
+            String ack = "{'%s':%s}".formatted(outcome, job.get("lease"));
+            send("POST", "/queue/" + queue + "/ack", ack).ok(200);
+          }
+          assertThat(values)
+              .containsExactlyInAnyOrderElementsOf(remaining(Batch.FIRST, Batch.SECOND));
+          assertThat(count(queue, "ready")).isZero();
+        });
     assertThat(count(queue, "scheduled")).isEqualTo(remaining(Batch.SCHEDULED).size());
   }
 

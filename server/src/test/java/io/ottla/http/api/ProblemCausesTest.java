@@ -208,11 +208,10 @@ class ProblemCausesTest {
     try {
       publish("");
       await()
-          .until(
-              () -> {
-                advance(Duration.ofMinutes(1));
-                return !get("/problems?type=backup").get("problems").isEmpty();
-              });
+          .until(() -> {
+            advance(Duration.ofMinutes(1));
+            return !get("/problems?type=backup").get("problems").isEmpty();
+          });
 
       awaitProblem("backup_lagging", api, "c1");
     } finally {
@@ -399,11 +398,10 @@ class ProblemCausesTest {
 
     publish("");
     await() // A background task notes when the group became empty.
-        .until(
-            () -> {
-              advance(Duration.ofSeconds(1));
-              return !summaries().isEmpty();
-            });
+        .until(() -> {
+          advance(Duration.ofSeconds(1));
+          return !summaries().isEmpty();
+        });
 
     awaitProblem("group_without_consumers", api, name);
     assertThat(summaries())
@@ -449,12 +447,11 @@ class ProblemCausesTest {
   private void assertNoErrorOrWarning() {
     awaitLagSample();
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(api.get("/problems").text()).doesNotContain("\"error\"", "\"warning\"");
-              assertThat(api.get("/metrics?names=ottla_problems").text())
-                  .doesNotContain("\"error\"", "\"warning\"");
-            });
+        .untilAsserted(() -> {
+          assertThat(api.get("/problems").text()).doesNotContain("\"error\"", "\"warning\"");
+          assertThat(api.get("/metrics?names=ottla_problems").text())
+              .doesNotContain("\"error\"", "\"warning\"");
+        });
   }
 
   /** Waits until the ages of groups have been sampled again. A missing age causes a sample. */
@@ -464,11 +461,10 @@ class ProblemCausesTest {
     post("/events", "{'topic':'%s','value':1}".formatted(probe));
     post("/consumer", "{'topics':['%s'],'group':'%<s','from':'earliest'}".formatted(probe));
     await()
-        .until(
-            () ->
-                MetricsPage.read(api)
-                    .find("ottla_consumer_group_lag_seconds", "group", probe)
-                    .isPresent());
+        .until(() ->
+            MetricsPage.read(api)
+                .find("ottla_consumer_group_lag_seconds", "group", probe)
+                .isPresent());
     api.delete("/topic/" + probe + "?force=true").ok(204);
   }
 
@@ -504,13 +500,12 @@ class ProblemCausesTest {
     consumer.subscribe(List.of(name));
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              if (api.get("/group/" + group).json().path("members").isEmpty()) {
-                advance(Duration.ofSeconds(1)); // The first rebalance of a group is delayed.
-              }
-              return consumer.poll(POLL).isEmpty() && !consumer.assignment().isEmpty();
-            });
+        .until(() -> {
+          if (api.get("/group/" + group).json().path("members").isEmpty()) {
+            advance(Duration.ofSeconds(1)); // The first rebalance of a group is delayed.
+          }
+          return consumer.poll(POLL).isEmpty() && !consumer.assignment().isEmpty();
+        });
     consumer.assignment().forEach(consumer::position);
     return consumer;
   }

@@ -109,9 +109,8 @@ class ProblemsTest {
     try (var three = EmbeddedDeployment.open(directory, disk)) {
       three.api().post("/cluster", "{\"name\":\"c3\",\"num_brokers\":3}").ok(201);
 
-      disk.setSpace(
-          path ->
-              new DiskSpace(path.endsWith("broker-1") ? 90_000_000 : 900_000_000, 1_000_000_000));
+      disk.setSpace(path ->
+          new DiskSpace(path.endsWith("broker-1") ? 90_000_000 : 900_000_000, 1_000_000_000));
 
       awaitProblem("disk_full", three.api(), "c3");
     }

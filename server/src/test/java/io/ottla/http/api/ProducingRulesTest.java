@@ -337,10 +337,9 @@ class ProducingRulesTest {
 
     assertThat(events)
         .hasSize(Format.values().length)
-        .allSatisfy(
-            event ->
-                assertThat(event.get("timestamp").asLong())
-                    .isBetween(before, System.currentTimeMillis()));
+        .allSatisfy(event ->
+            assertThat(event.get("timestamp").asLong())
+                .isBetween(before, System.currentTimeMillis()));
   }
 
   @Test

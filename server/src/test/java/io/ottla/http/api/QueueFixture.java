@@ -86,16 +86,15 @@ final class QueueFixture extends AppenderBase<ILoggingEvent>
   /** Waits until the queue's description has fields such as {@code status=ok dead=1}. */
   void awaitFields(String expected) {
     await()
-        .untilAsserted(
-            () -> {
-              JsonNode queue = get("/queue/$");
-              assertThat(
-                      Stream.of(expected.split(" "))
-                          .map(field -> field.substring(0, field.indexOf('=')))
-                          .map(field -> field + "=" + queue.path(field).asString(""))
-                          .collect(Collectors.joining(" ")))
-                  .isEqualTo(expected);
-            });
+        .untilAsserted(() -> {
+          JsonNode queue = get("/queue/$");
+          assertThat(
+                  Stream.of(expected.split(" "))
+                      .map(field -> field.substring(0, field.indexOf('=')))
+                      .map(field -> field + "=" + queue.path(field).asString(""))
+                      .collect(Collectors.joining(" ")))
+              .isEqualTo(expected);
+        });
   }
 
   /** Waits for a warning, and returns all warnings so far. */

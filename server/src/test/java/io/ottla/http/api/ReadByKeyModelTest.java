@@ -239,9 +239,8 @@ class ReadByKeyModelTest {
           value -> "'key':'k1','timestamp':" + (baseTimestampMs + value));
       topic.awaitIndexed(1);
       await()
-          .until(
-              () ->
-                  MetricsPage.read(server.api()).value("ottla_key_index_pending_partitions") == 0);
+          .until(() ->
+              MetricsPage.read(server.api()).value("ottla_key_index_pending_partitions") == 0);
     }
 
     /** Overwrites, truncates or deletes each file. */
@@ -282,12 +281,11 @@ class ReadByKeyModelTest {
               ? "ottla_compaction_removed_bytes_total"
               : "ottla_tiering_downloaded_bytes_total";
       await()
-          .until(
-              () -> {
-                publish(false);
-                scan("k0");
-                return MetricsPage.read(server.api()).value(metric) > 0;
-              });
+          .until(() -> {
+            publish(false);
+            scan("k0");
+            return MetricsPage.read(server.api()).value(metric) > 0;
+          });
       awaitIndex();
     }
 
@@ -308,16 +306,11 @@ class ReadByKeyModelTest {
       List<Integer> after = scan(key);
 
       // A compaction may remove events between the two scans.
-      results.forEach(
-          (name, values) -> {
-            String description = name + " of " + key + " after " + last;
-            assertThat(values)
-                .as(description)
-                .isSorted()
-                .doesNotHaveDuplicates()
-                .isSubsetOf(before);
-            assertThat(after).as(description).isSubsetOf(values);
-          });
+      results.forEach((name, values) -> {
+        String description = name + " of " + key + " after " + last;
+        assertThat(values).as(description).isSorted().doesNotHaveDuplicates().isSubsetOf(before);
+        assertThat(after).as(description).isSubsetOf(values);
+      });
     }
 
     private List<Integer> search(String query) {

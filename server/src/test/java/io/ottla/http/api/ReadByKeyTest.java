@@ -319,11 +319,9 @@ class ReadByKeyTest {
     await()
         .until(
             () ->
-                topic.skippedBy(
-                    () ->
-                        assertThat(
-                                valuesOf(api.get(queue + "/jobs?id=often").ok(200).get("events")))
-                            .containsExactly(2000)),
+                topic.skippedBy(() ->
+                    assertThat(valuesOf(api.get(queue + "/jobs?id=often").ok(200).get("events")))
+                        .containsExactly(2000)),
             skipped -> skipped == 999);
   }
 

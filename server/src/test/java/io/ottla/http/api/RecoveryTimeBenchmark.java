@@ -132,10 +132,9 @@ class RecoveryTimeBenchmark {
           backup.requestSnapshot(cut.group());
           await()
               .atMost(Duration.ofMinutes(3))
-              .until(
-                  () ->
-                      backup.backUpNow(false).groups().get(cut.group()).snapshot().index()
-                          >= cut.index());
+              .until(() ->
+                  backup.backUpNow(false).groups().get(cut.group()).snapshot().index()
+                      >= cut.index());
         }
       }
     }

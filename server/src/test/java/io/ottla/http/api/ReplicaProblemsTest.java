@@ -69,12 +69,11 @@ class ReplicaProblemsTest {
     DataGroup group = cluster.dataGroup(cluster.view().topic("t").orElseThrow(), 0);
     int leader = group.replication().leadership().orElseThrow().brokerId();
     String topics = "broker-" + (leader % 3 + 1) + "/topics/t-0";
-    disk.setFault(
-        (operation, path) -> {
-          if (operation == Operation.WRITE && path.toString().contains(topics)) {
-            repair.join();
-          }
-        });
+    disk.setFault((operation, path) -> {
+      if (operation == Operation.WRITE && path.toString().contains(topics)) {
+        repair.join();
+      }
+    });
     api.post("/events?topic=t", "{\"value\":2}").ok(201);
     return group;
   }

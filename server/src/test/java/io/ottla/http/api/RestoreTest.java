@@ -254,12 +254,11 @@ class RestoreTest {
       assertThat(error(restores.topics(source, request, cancelWhileCopying)).detail())
           .contains("interrupted");
       api.get("/topic/t").problem(404, "topic_not_found");
-      eventually(
-          () ->
-              assertThat(
-                      TestDeployment.awaitLeaderReplica(cluster(server.deployment()).dataGroup(1))
-                          .partitions())
-                  .noneMatch(partition -> partition.topicName().equals("t")));
+      eventually(() ->
+          assertThat(
+                  TestDeployment.awaitLeaderReplica(cluster(server.deployment()).dataGroup(1))
+                      .partitions())
+              .noneMatch(partition -> partition.topicName().equals("t")));
 
       assertThat(
               value(restores.topics(source, request, RestoreProgress.NONE))
@@ -371,12 +370,11 @@ class RestoreTest {
     try (var server = open()) {
       server.api().awaitRestore(id).problem(409, "restore_failed");
       eventually(() -> server.api().get("/health/ready").ok(200));
-      eventually(
-          () ->
-              assertThat(
-                      TestDeployment.awaitLeaderReplica(cluster(server.deployment()).dataGroup(1))
-                          .partitions())
-                  .noneMatch(partition -> partition.topicName().equals("t")));
+      eventually(() ->
+          assertThat(
+                  TestDeployment.awaitLeaderReplica(cluster(server.deployment()).dataGroup(1))
+                      .partitions())
+              .noneMatch(partition -> partition.topicName().equals("t")));
 
       server.api().restore("{'cluster':'c','into':'d','topics':'t'}").ok(201);
 
@@ -404,10 +402,9 @@ class RestoreTest {
         post(server.api(), "/events", "{'topic':'t','value':'" + "x".repeat(600_000) + "'}")
             .ok(201);
       }
-      eventually(
-          () ->
-              assertThat(server.api().get("/topic/t").ok(200).findPath("remote_bytes").asLong(0))
-                  .isPositive());
+      eventually(() ->
+          assertThat(server.api().get("/topic/t").ok(200).findPath("remote_bytes").asLong(0))
+              .isPositive());
       uids = events(server.api(), "t").findValues("uid");
       backUpNow(server.deployment());
       server.deployment().deleteCluster("c");
@@ -458,9 +455,8 @@ class RestoreTest {
       backUpNow(nodes.deployment(controller));
       eventually(
           () -> api.send("PATCH", "/cluster/c", "{\"num_brokers\":" + brokers + "}").ok(200));
-      eventually(
-          () ->
-              assertThat(cluster(nodes.deployment(controller)).hasFinishedSplit(brokers)).isTrue());
+      eventually(() ->
+          assertThat(cluster(nodes.deployment(controller)).hasFinishedSplit(brokers)).isTrue());
       eventually(() -> backUpNow(nodes.deployment(controller)));
       int number = cluster(nodes.deployment(controller)).identity().number();
       nodes.deployment(controller).deleteCluster("c");
@@ -480,16 +476,14 @@ class RestoreTest {
 
       for (int node : nodes.ids()) {
         eventually(() -> nodes.api(node).get("/health/ready?scope=node").ok(200));
-        eventually(
-            () ->
-                assertThat(events(nodes.api(node), "t").findValuesAsString("value"))
-                    .containsExactly("1"));
+        eventually(() ->
+            assertThat(events(nodes.api(node), "t").findValuesAsString("value"))
+                .containsExactly("1"));
         assertThat(cluster(nodes.deployment(node)).identity().number()).isEqualTo(number);
       }
-      eventually(
-          () ->
-              assertThat(cluster(nodes.deployment(controller)).backup().backUpNow(false).groups())
-                  .hasSize(brokers + 1));
+      eventually(() ->
+          assertThat(cluster(nodes.deployment(controller)).backup().backUpNow(false).groups())
+              .hasSize(brokers + 1));
     }
   }
 
@@ -540,10 +534,9 @@ class RestoreTest {
       api.restore("{'topics':'t'}").ok(201);
 
       eventually(() -> assertThat(api.get("/queue/q").ok(200).get("ready").asInt()).isEqualTo(3));
-      eventually(
-          () ->
-              assertThat(terms(controller))
-                  .zipSatisfy(terms, (after, before) -> assertThat(after).isGreaterThan(before)));
+      eventually(() ->
+          assertThat(terms(controller))
+              .zipSatisfy(terms, (after, before) -> assertThat(after).isGreaterThan(before)));
     }
   }
 

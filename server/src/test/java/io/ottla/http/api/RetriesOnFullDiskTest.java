@@ -39,9 +39,8 @@ class RetriesOnFullDiskTest {
 
       publishInEveryWay(1).forEach(response -> response.ok(201));
       publishInEveryWay(2)
-          .forEach(
-              response ->
-                  assertThat(response.text()).contains("disk_full", "\"may_be_appended\":false"));
+          .forEach(response ->
+              assertThat(response.text()).contains("disk_full", "\"may_be_appended\":false"));
       assertThat(post(withInput.getFirst(), TRANSACTION).text())
           .contains("disk_full", "\"may_be_appended\":true");
       assertThat(post(withInput.getLast(), TRANSACTION).ok(201).has("repeated")).isTrue();

@@ -284,11 +284,10 @@ class RewindModelTest {
 
   private void awaitWhileClientsRun(Change change, BooleanSupplier condition) {
     await(change.name())
-        .until(
-            () -> {
-              clients.forEach(client -> client.getNow(null));
-              return condition.getAsBoolean();
-            });
+        .until(() -> {
+          clients.forEach(client -> client.getNow(null));
+          return condition.getAsBoolean();
+        });
   }
 
   private List<String> readAll() {

@@ -249,10 +249,9 @@ class RewindTest {
       await().until(() -> old.waiters().hasWaiters(id -> id.topicId().equals(new UUID(0, 0))));
       var command = new SetLimits(old.view().limits());
       var change =
-          async(
-              () ->
-                  catchThrowableOfType(
-                      ServiceException.class, () -> old.submit(command, Duration.ofDays(1))));
+          async(() ->
+              catchThrowableOfType(
+                  ServiceException.class, () -> old.submit(command, Duration.ofDays(1))));
 
       swap.complete(api);
 
@@ -435,10 +434,9 @@ class RewindTest {
       topic.awaitReadableFrom(0);
       backUp(api);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/backup/c/leases").ok(200).findValuesAsString("local"))
-                      .containsExactly("true"));
+          .untilAsserted(() ->
+              assertThat(api.get("/backup/c/leases").ok(200).findValuesAsString("local"))
+                  .containsExactly("true"));
     }
   }
 
@@ -482,24 +480,21 @@ class RewindTest {
     AtomicBoolean hasCrashed = new AtomicBoolean();
     AtomicInteger remaining = new AtomicInteger(steps);
     Disk disk =
-        failingIf(
-            (operation, _) -> {
-              if (isCounting.get()
-                  && Thread.currentThread().getName().equals("restore")
-                  && Set.of("rename", "deleteTree").contains(operation)
-                  && remaining.getAndDecrement() == 0) {
-                hasCrashed.set(true);
-              }
-              return hasCrashed.get();
-            });
+        failingIf((operation, _) -> {
+          if (isCounting.get()
+              && Thread.currentThread().getName().equals("restore")
+              && Set.of("rename", "deleteTree").contains(operation)
+              && remaining.getAndDecrement() == 0) {
+            hasCrashed.set(true);
+          }
+          return hasCrashed.get();
+        });
     try (var server = open(disk)) {
       await().untilAsserted(() -> server.api().get("/health/ready").ok(200));
       String id = startRewind(server.services(), time, at(TAKING_OVER, () -> isCounting.set(true)));
       await()
-          .until(
-              () ->
-                  hasCrashed.get()
-                      || server.services().restoreBackup().status(id).record().hasEnded());
+          .until(() ->
+              hasCrashed.get() || server.services().restoreBackup().status(id).record().hasEnded());
       return Optional.of(id).filter(_ -> hasCrashed.get());
     }
   }
@@ -515,14 +510,13 @@ class RewindTest {
             if (phase.equals(TAKING_OVER) || phase.equals(STARTING)) {
               Api api = nodes.api(nodes.moveController());
               await()
-                  .untilAsserted(
-                      () ->
-                          assertThat(
-                                  api.get("/restore")
-                                      .ok(200)
-                                      .at("/restores/0/progress/phase")
-                                      .asString())
-                              .isEqualTo(phase));
+                  .untilAsserted(() ->
+                      assertThat(
+                              api.get("/restore")
+                                  .ok(200)
+                                  .at("/restores/0/progress/phase")
+                                  .asString())
+                          .isEqualTo(phase));
             }
           };
 
@@ -567,18 +561,16 @@ class RewindTest {
       String good = populate(nodes.api(1));
       Set<Path> crashed = ConcurrentHashMap.newKeySet();
       Disk disk =
-          failingIf(
-              (operation, path) -> {
-                Path relative = directory.relativize(path);
-                String name = relative.toString();
-                boolean hasCrashed =
-                    crashed.contains(relative.getName(0))
-                        && name.matches(".*/(c|\\.restore)(/.*)?");
-                if (operation.equals("rename") && name.matches(".*/\\.restore/[^/]+/broker-.")) {
-                  crashed.add(relative.getName(0));
-                }
-                return hasCrashed;
-              });
+          failingIf((operation, path) -> {
+            Path relative = directory.relativize(path);
+            String name = relative.toString();
+            boolean hasCrashed =
+                crashed.contains(relative.getName(0)) && name.matches(".*/(c|\\.restore)(/.*)?");
+            if (operation.equals("rename") && name.matches(".*/\\.restore/[^/]+/broker-.")) {
+              crashed.add(relative.getName(0));
+            }
+            return hasCrashed;
+          });
       restartAll(nodes, disk);
       assertEveryNodeHas(nodes, "good", "bad");
       String id = startRewind(nodes.services(nodes.controllerId()), good, RestoreProgress.NONE);
@@ -610,10 +602,8 @@ class RewindTest {
       await().untilAsserted(() -> assertThat(values(api)).containsExactly(expected));
       Path staging = nodes.deployment(node).dataDirectories().getFirst().resolve(".restore");
       await()
-          .until(
-              () ->
-                  new SystemDisk()
-                      .list(staging).stream().allMatch(path -> path.endsWith("downloads")));
+          .until(() ->
+              new SystemDisk().list(staging).stream().allMatch(path -> path.endsWith("downloads")));
     }
     for (int node : nodes.ids()) {
       String commit = "{'group':'g%d','topic':'t','to':'latest'}".formatted(node);

@@ -104,11 +104,10 @@ class SafeModeTest {
       assertThat(api.get("/webhook/good").ok(200).get("state").asString()).isEqualTo("suspended");
       await()
           .during(Duration.ofSeconds(2))
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/topic/good").ok(200).findValuesAsString("leader"))
-                      .hasSize(3)
-                      .isSubsetOf("1", "2"));
+          .untilAsserted(() ->
+              assertThat(api.get("/topic/good").ok(200).findValuesAsString("leader"))
+                  .hasSize(3)
+                  .isSubsetOf("1", "2"));
       api.post("/webhook/good/resend", "{}").problem(503, "not_ready");
       nodes.api(3).get("/events?topic=good").problem(503, "not_ready");
       post(api, "/events", "{'topic':'good','value':1}");

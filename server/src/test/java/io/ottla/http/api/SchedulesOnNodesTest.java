@@ -46,15 +46,14 @@ class SchedulesOnNodesTest {
       Api api = nodes.api(others.getFirst());
       awaitLastEvents(api, first.plus(Duration.ofDays(2)));
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          api.get("/events?topic=t&partition=all&from=earliest")
-                              .ok(200)
-                              .findValuesAsString("ottla-missed"))
-                      .hasSize(2 * SCHEDULES)
-                      .filteredOn("1"::equals)
-                      .hasSize(SCHEDULES));
+          .untilAsserted(() ->
+              assertThat(
+                      api.get("/events?topic=t&partition=all&from=earliest")
+                          .ok(200)
+                          .findValuesAsString("ottla-missed"))
+                  .hasSize(2 * SCHEDULES)
+                  .filteredOn("1"::equals)
+                  .hasSize(SCHEDULES));
     }
   }
 
@@ -65,25 +64,23 @@ class SchedulesOnNodesTest {
 
   private static Optional<Integer> leaderNode(EmbeddedNodes nodes) {
     return nodes.ids().stream()
-        .filter(
-            node ->
-                nodes
-                    .deployment(node)
-                    .clusters()
-                    .getFirst()
-                    .dataGroup(ScheduleProgress.GROUP)
-                    .localLeader()
-                    .isPresent())
+        .filter(node ->
+            nodes
+                .deployment(node)
+                .clusters()
+                .getFirst()
+                .dataGroup(ScheduleProgress.GROUP)
+                .localLeader()
+                .isPresent())
         .findAny();
   }
 
   private static void awaitLastEvents(Api api, Instant time) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(api.get("/schedule").ok(200).findValuesAsString("scheduled_at"))
-                    .map(Instant::parse)
-                    .hasSize(SCHEDULES)
-                    .containsOnly(time));
+        .untilAsserted(() ->
+            assertThat(api.get("/schedule").ok(200).findValuesAsString("scheduled_at"))
+                .map(Instant::parse)
+                .hasSize(SCHEDULES)
+                .containsOnly(time));
   }
 }

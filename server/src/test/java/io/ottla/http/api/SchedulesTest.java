@@ -86,10 +86,9 @@ class SchedulesTest {
   @Test
   void sameDefinitionChangesNothingAlsoFromSeveralClientsAtOnce() {
     var requests =
-        Stream.generate(
-                () ->
-                    CompletableFuture.supplyAsync(
-                        () -> create("s", HOURLY).status(), Thread::startVirtualThread))
+        Stream.generate(() ->
+                CompletableFuture.supplyAsync(
+                    () -> create("s", HOURLY).status(), Thread::startVirtualThread))
             .limit(4)
             .toList();
 
@@ -263,12 +262,11 @@ class SchedulesTest {
 
     var coordinator = server.deployment().clusters().getFirst().dataGroup(ScheduleProgress.GROUP);
     await()
-        .until(
-            () ->
-                coordinator
-                    .localLeader()
-                    .filter(leader -> leader.transactions().schedules().ids().isEmpty())
-                    .isPresent());
+        .until(() ->
+            coordinator
+                .localLeader()
+                .filter(leader -> leader.transactions().schedules().ids().isEmpty())
+                .isPresent());
     assertThat(create("s", HOURLY).ok(201).required("last_event").isNull()).isTrue();
   }
 
@@ -411,11 +409,10 @@ class SchedulesTest {
         .ok(200)
         .findValues("headers")
         .stream()
-        .map(
-            headers ->
-                headers.get("ottla-scheduled-at").asString().substring(11, 16)
-                    + "+"
-                    + headers.get("ottla-missed").asString())
+        .map(headers ->
+            headers.get("ottla-scheduled-at").asString().substring(11, 16)
+                + "+"
+                + headers.get("ottla-missed").asString())
         .sorted()
         .toList();
   }

@@ -73,9 +73,8 @@ class SchemaFailoverTest {
 
     for (int node : nodes.ids()) {
       assertThat(send(node, "GET", "/registry/c1/schemas?subjectPrefix=race-", null).ok(200))
-          .map(
-              version ->
-                  Map.entry(version.required("subject").asString(), version.required("id").asInt()))
+          .map(version ->
+              Map.entry(version.required("subject").asString(), version.required("id").asInt()))
           .containsExactlyInAnyOrderElementsOf(winners.entrySet());
     }
   }

@@ -57,10 +57,9 @@ class SecondServerTest {
   }
 
   static void assertHistoryIsReadable(Api api) {
-    eventually(
-        () ->
-            assertThat(valuesOf(new TieredTopic(api, "t").read("offset=0")))
-                .isEqualTo(TieredTopic.range(0, TieredTopic.EVENTS)));
+    eventually(() ->
+        assertThat(valuesOf(new TieredTopic(api, "t").read("offset=0")))
+            .isEqualTo(TieredTopic.range(0, TieredTopic.EVENTS)));
   }
 
   @Test

@@ -61,11 +61,10 @@ class SlowLinkTest {
       store.limitTo(LINK_BYTES_PER_SECOND);
       publish(api, 1);
       Future<?> writes =
-          executor.submit(
-              () -> {
-                publishUntil(api, isDone);
-                return null;
-              });
+          executor.submit(() -> {
+            publishUntil(api, isDone);
+            return null;
+          });
       try {
         var identity = server.deployment().onlineClusters().getFirst().identity();
         ClusterArchive archive = ClusterArchive.of(store, identity);
@@ -73,18 +72,10 @@ class SlowLinkTest {
 
         await()
             .pollInterval(Duration.ofSeconds(1))
-            .untilAsserted(
-                () ->
-                    assertThat(
-                            archive
-                                .newest()
-                                .orElseThrow()
-                                .groups()
-                                .get(1)
-                                .snapshot()
-                                .mutableBytes())
-                        .as("%s", DamagedBucket.status(api))
-                        .isGreaterThan((EARLIER_EVENTS + 1) * EVENT_BYTES));
+            .untilAsserted(() ->
+                assertThat(archive.newest().orElseThrow().groups().get(1).snapshot().mutableBytes())
+                    .as("%s", DamagedBucket.status(api))
+                    .isGreaterThan((EARLIER_EVENTS + 1) * EVENT_BYTES));
         DamagedBucket.backUp(api, "").ok(200);
         assertThat(DamagedBucket.status(api).required("state").asString()).isEqualTo("active");
       } finally {

@@ -49,14 +49,10 @@ class SplitTest {
     publish(1, "{'partition':#,'value':1}", "&sequence=0&producer_id=" + producer);
     List<JsonNode> leases =
         IntStream.range(0, PARTITIONS)
-            .mapToObj(
-                i ->
-                    send(
-                            "POST",
-                            "/queue/q/take",
-                            "{'id':'w" + i + "','max_events':2,'wait_ms':50000}")
-                        .ok(200)
-                        .get("lease"))
+            .mapToObj(i ->
+                send("POST", "/queue/q/take", "{'id':'w" + i + "','max_events':2,'wait_ms':50000}")
+                    .ok(200)
+                    .get("lease"))
             .toList();
     for (String group : List.of("a", "b", "c", "d")) {
       send("POST", "/offset", "{'group':'" + group + "','topic':'t','to':'latest'}").ok(200);
@@ -73,19 +69,17 @@ class SplitTest {
     send("PATCH", "/cluster/c1", "{'num_brokers':7}").problem(400, "invalid_request");
     send("PATCH", "/cluster/c1", "{'num_brokers':99}").problem(422, "not_enough_nodes");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(send("PATCH", "/cluster/c1", "{'num_brokers':6}").ok(200).get("brokers"))
-                    .hasSize(6));
+        .untilAsserted(() ->
+            assertThat(send("PATCH", "/cluster/c1", "{'num_brokers':6}").ok(200).get("brokers"))
+                .hasSize(6));
 
     publish(0, "{'id':'a','partition':#,'value':0}", "");
     publish(1, "{'partition':#,'value':1}", "&sequence=0&producer_id=" + producer);
     publish(2, "{'id':'b','partition':#,'value':2}", "");
     assertThat(longPoll.join().ok(200).findValuesAsString("value")).containsExactly("2");
-    leases.forEach(
-        lease ->
-            assertThat(send("POST", "/queue/q/ack", "{'accept':" + lease + "}").ok(200).get("lost"))
-                .isEmpty());
+    leases.forEach(lease ->
+        assertThat(send("POST", "/queue/q/ack", "{'accept':" + lease + "}").ok(200).get("lost"))
+            .isEmpty());
     await().until(() -> Files.notExists(directory.resolve("node-2/c1/broker-2" + file)));
     assertThat(Files.isSameFile(original, directory.resolve("node-2/c1/broker-5" + file)))
         .as("segment was not copied")
@@ -118,14 +112,13 @@ class SplitTest {
             .mapToObj(partition -> event.replace("#", "" + partition))
             .collect(Collectors.joining(",", "[", "]"));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        send("POST", "/events?topic=t" + query, batch)
-                            .json()
-                            .findValuesAsString("last_offset"))
-                    .hasSize(PARTITIONS)
-                    .containsOnly("" + offset));
+        .untilAsserted(() ->
+            assertThat(
+                    send("POST", "/events?topic=t" + query, batch)
+                        .json()
+                        .findValuesAsString("last_offset"))
+                .hasSize(PARTITIONS)
+                .containsOnly("" + offset));
   }
 
   /** Sends a request and, like a real client, retries on 503 during leader elections. */

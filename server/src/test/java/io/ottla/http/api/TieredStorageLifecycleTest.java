@@ -78,11 +78,10 @@ class TieredStorageLifecycleTest {
     try (var server = open(eager)) {
       TieredTopic topic = createTopic(server);
 
-      eventually(
-          () ->
-              assertThat(bucket.requests())
-                  .filteredOn(TieredStorageLifecycleTest::readsSegment)
-                  .hasSizeGreaterThan(10));
+      eventually(() ->
+          assertThat(bucket.requests())
+              .filteredOn(TieredStorageLifecycleTest::readsSegment)
+              .hasSizeGreaterThan(10));
 
       assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
       bucket.heal();
@@ -101,10 +100,9 @@ class TieredStorageLifecycleTest {
       disk.setSpace(_ -> new DiskSpace(150L << 20, 1L << 30));
 
       TieredTopic topic = new TieredTopic(api, "t").awaitOffloaded();
-      eventually(
-          () ->
-              assertThat(topic.read("offset=31").ok(200).findValuesAsString("value"))
-                  .containsExactly(LARGE_VALUE));
+      eventually(() ->
+          assertThat(topic.read("offset=31").ok(200).findValuesAsString("value"))
+              .containsExactly(LARGE_VALUE));
     }
   }
 
@@ -149,10 +147,9 @@ class TieredStorageLifecycleTest {
       TieredTopic.create(api, "t").awaitOffloaded();
       ClusterArchiver original = backupOf(server);
       original.requestSnapshot(1);
-      eventually(
-          () ->
-              assertThat(original.committedSnapshot(1).orElseThrow().partitions())
-                  .allMatch(partition -> partition.files().size() <= 1));
+      eventually(() ->
+          assertThat(original.committedSnapshot(1).orElseThrow().partitions())
+              .allMatch(partition -> partition.files().size() <= 1));
       server.deployment().deleteCluster("c1");
       loseFirstSegment();
 
@@ -260,11 +257,10 @@ class TieredStorageLifecycleTest {
 
       bucket.inject(Fault.UNAVAILABLE);
       for (int node : nodes.ids()) {
-        eventually(
-            () ->
-                new TieredTopic(nodes.api(node), "t")
-                    .read("offset=0")
-                    .problem(503, "bucket_unavailable"));
+        eventually(() ->
+            new TieredTopic(nodes.api(node), "t")
+                .read("offset=0")
+                .problem(503, "bucket_unavailable"));
       }
 
       bucket.heal();
@@ -290,24 +286,18 @@ class TieredStorageLifecycleTest {
               request.operation() != Operation.LIST && offloadedKey.matcher(request.key()).find();
       long transfers = bucket.requests().stream().filter(transfersOffloaded).count();
 
-      eventually(
-          () ->
-              assertThat(
-                      api.send("PATCH", "/cluster/c1", "{\"num_brokers\":6}")
-                          .ok(200)
-                          .get("brokers"))
-                  .hasSize(6));
+      eventually(() ->
+          assertThat(api.send("PATCH", "/cluster/c1", "{\"num_brokers\":6}").ok(200).get("brokers"))
+              .hasSize(6));
       int added = nodes.addNode(directory, settings);
       eventually(() -> api.post("/node/3/drain", "{}").ok(200));
-      eventually(
-          () ->
-              assertThat(nodes.deployment(added).onlineClusters())
-                  .anyMatch(cluster -> cluster.locator().localBrokers().size() == 2));
+      eventually(() ->
+          assertThat(nodes.deployment(added).onlineClusters())
+              .anyMatch(cluster -> cluster.locator().localBrokers().size() == 2));
       awaitEqualReplicas(api);
-      eventually(
-          () ->
-              assertDoesNotThrow(
-                  () -> nodes.deployment(1).onlineClusters().getFirst().backup().backUpNow(false)));
+      eventually(() ->
+          assertDoesNotThrow(
+              () -> nodes.deployment(1).onlineClusters().getFirst().backup().backUpNow(false)));
 
       topic.awaitOffloaded();
       assertThat(bucket.requests().stream().filter(transfersOffloaded).count())
@@ -315,10 +305,9 @@ class TieredStorageLifecycleTest {
           .isEqualTo(transfers);
       for (int partition = 0; partition < 6; partition++) {
         String path = "/events?topic=t&offset=0&partition=" + partition;
-        eventually(
-            () ->
-                assertThat(TieredTopic.valuesOf(nodes.api(added).get(path)))
-                    .isEqualTo(TieredTopic.range(0, TieredTopic.EVENTS)));
+        eventually(() ->
+            assertThat(TieredTopic.valuesOf(nodes.api(added).get(path)))
+                .isEqualTo(TieredTopic.range(0, TieredTopic.EVENTS)));
       }
     }
   }
@@ -362,10 +351,9 @@ class TieredStorageLifecycleTest {
 
       int added = nodes.addNode(directory, settings);
       eventually(() -> api.post("/node/3/drain", "{}").ok(200));
-      eventually(
-          () ->
-              assertThat(nodes.deployment(added).onlineClusters())
-                  .anyMatch(cluster -> cluster.locator().localBrokers().size() == 1));
+      eventually(() ->
+          assertThat(nodes.deployment(added).onlineClusters())
+              .anyMatch(cluster -> cluster.locator().localBrokers().size() == 1));
       awaitEqualReplicas(api);
 
       assertThat(nodes.deployment(added).onlineClusters().getFirst().copies().fetchedBytes())
@@ -442,37 +430,35 @@ class TieredStorageLifecycleTest {
   }
 
   private static void awaitEqualReplicas(Api api) {
-    eventually(
-        () -> {
-          // Each request has a time limit, so the number of pages depends on the machine.
-          Optional<String> query = Optional.of("");
-          while (query.isPresent()) {
-            JsonNode page = api.get("/cluster/c1/check" + query.get()).ok(200);
-            assertThat(page.required("equal").asBoolean()).as("%s", page).isTrue();
-            assertThat(page.findValues("missing"))
-                .as("%s", page)
-                .isNotEmpty()
-                .allMatch(JsonNode::isEmpty);
-            query = page.path("next_cursor").stringValueOpt().map(cursor -> "?cursor=" + cursor);
-          }
-        });
+    eventually(() -> {
+      // Each request has a time limit, so the number of pages depends on the machine.
+      Optional<String> query = Optional.of("");
+      while (query.isPresent()) {
+        JsonNode page = api.get("/cluster/c1/check" + query.get()).ok(200);
+        assertThat(page.required("equal").asBoolean()).as("%s", page).isTrue();
+        assertThat(page.findValues("missing"))
+            .as("%s", page)
+            .isNotEmpty()
+            .allMatch(JsonNode::isEmpty);
+        query = page.path("next_cursor").stringValueOpt().map(cursor -> "?cursor=" + cursor);
+      }
+    });
   }
 
   /** Waits until no segment file and no cached chunk contains an event. */
   private void awaitAbsentFromSegments(int offset) {
-    eventually(
-        () -> {
-          try (Stream<Path> paths = Files.walk(directory)) {
-            for (Path path : paths.toList()) {
-              if (path.toString().endsWith(".log") || path.getParent().endsWith(".segment-cache")) {
-                assertThat(Files.readString(path, ISO_8859_1))
-                    .as("%s", path)
-                    .doesNotContain(TieredTopic.keyAt(offset));
-              }
-            }
-          } catch (NoSuchFileException | UncheckedIOException e) {
-            throw new AssertionError("a file was deleted concurrently", e);
+    eventually(() -> {
+      try (Stream<Path> paths = Files.walk(directory)) {
+        for (Path path : paths.toList()) {
+          if (path.toString().endsWith(".log") || path.getParent().endsWith(".segment-cache")) {
+            assertThat(Files.readString(path, ISO_8859_1))
+                .as("%s", path)
+                .doesNotContain(TieredTopic.keyAt(offset));
           }
-        });
+        }
+      } catch (NoSuchFileException | UncheckedIOException e) {
+        throw new AssertionError("a file was deleted concurrently", e);
+      }
+    });
   }
 }

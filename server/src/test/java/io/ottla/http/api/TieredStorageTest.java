@@ -73,10 +73,8 @@ class TieredStorageTest {
         .isEqualTo(range(0, EVENTS));
     eventually(
         () -> assertThat(valuesOf(topic.read("offset=0&filter=value%3C3"))).isEqualTo(range(0, 3)));
-    eventually(
-        () ->
-            assertThat(valuesOf(api.get("/search?topic=read")))
-                .isEqualTo(range(0, EVENTS).reversed()));
+    eventually(() ->
+        assertThat(valuesOf(api.get("/search?topic=read"))).isEqualTo(range(0, EVENTS).reversed()));
 
     assertThat(findOffset("read", new OffsetSpec.EarliestLocal())).isEqualTo(CLOSED_EVENTS);
     assertThat(findOffset("read", new OffsetSpec.LatestTiered())).isEqualTo(CLOSED_EVENTS - 1);
@@ -108,14 +106,13 @@ class TieredStorageTest {
             "/queue/outage/jobs?state=ready")) {
       api.get(path).problem(503, "bucket_unavailable");
     }
-    eventually(
-        () ->
-            assertThat(fetch("outage", 0))
-                .singleElement()
-                .isEqualTo(
-                    new FetchedPartition.Unavailable(
-                        new PartitionUnavailable(
-                            UnavailableReason.BUCKET_UNAVAILABLE, Optional.empty()))));
+    eventually(() ->
+        assertThat(fetch("outage", 0))
+            .singleElement()
+            .isEqualTo(
+                new FetchedPartition.Unavailable(
+                    new PartitionUnavailable(
+                        UnavailableReason.BUCKET_UNAVAILABLE, Optional.empty()))));
     topic.awaitReadableFrom(CLOSED_EVENTS);
 
     BUCKET.heal();

@@ -48,9 +48,8 @@ record TieredTopic(Api api, String name) {
       String events =
           IntStream.range(first, first + 5)
               .boxed()
-              .flatMap(
-                  offset ->
-                      range(0, partitions).stream().map(partition -> event(partition, offset)))
+              .flatMap(offset ->
+                  range(0, partitions).stream().map(partition -> event(partition, offset)))
               .collect(Collectors.joining(","));
       api.post("/events", "{\"topic\":\"%s\",\"events\":[%s]}".formatted(name, events)).ok(201);
     }
@@ -97,11 +96,10 @@ record TieredTopic(Api api, String name) {
 
   /** Waits until only the active segment is local. */
   TieredTopic awaitOffloaded() {
-    eventually(
-        () -> {
-          assertThat(sizes("local_bytes")).isNotEmpty().allMatch(bytes -> bytes < 1000);
-          assertThat(sizes("remote_bytes")).allMatch(bytes -> bytes > 3000);
-        });
+    eventually(() -> {
+      assertThat(sizes("local_bytes")).isNotEmpty().allMatch(bytes -> bytes < 1000);
+      assertThat(sizes("remote_bytes")).allMatch(bytes -> bytes > 3000);
+    });
     return this;
   }
 

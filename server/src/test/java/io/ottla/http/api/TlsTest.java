@@ -187,18 +187,16 @@ class TlsTest {
     TestCertificates.issue(authority, "other", List.of("localhost"));
     Path otherKey = certificate.resolveSibling("other-key.pem");
 
-    assertThatThrownBy(
-            () ->
-                TlsIdentity.start(
-                    new TlsFiles(certificate, otherKey, Optional.empty(), Optional.empty()),
-                    ReloadListener.NONE))
+    assertThatThrownBy(() ->
+            TlsIdentity.start(
+                new TlsFiles(certificate, otherKey, Optional.empty(), Optional.empty()),
+                ReloadListener.NONE))
         .hasMessageContaining("does not match the certificate of CN=server");
     Path missing = directory.resolve("missing.pem");
-    assertThatThrownBy(
-            () ->
-                TlsIdentity.start(
-                    new TlsFiles(missing, otherKey, Optional.empty(), Optional.empty()),
-                    ReloadListener.NONE))
+    assertThatThrownBy(() ->
+            TlsIdentity.start(
+                new TlsFiles(missing, otherKey, Optional.empty(), Optional.empty()),
+                ReloadListener.NONE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("missing.pem");
   }

@@ -20,10 +20,9 @@ class TopicSchemasOnNodesTest {
       nodes.createCluster("c1");
       Api admin = nodes.api(1);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(admin.post("/topic", "{\"name\":\"t\",\"partitions\":1}").status())
-                      .isIn(201, 409));
+          .untilAsserted(() ->
+              assertThat(admin.post("/topic", "{\"name\":\"t\",\"partitions\":1}").status())
+                  .isIn(201, 409));
       admin.post("/registry/c1/subjects/t-value/versions", "{\"schema\":\"\\\"int\\\"\"}").ok(200);
       admin.send("PATCH", "/topic/t", "{\"schema_validation\":\"framed\"}").ok(200);
 

@@ -180,10 +180,8 @@ class TopicWatcherTest {
           TopicEvents result = tailer.next(FOREVER);
           result.records().stream()
               .flatMap(partition -> partition.records().stream())
-              .forEach(
-                  record ->
-                      values.add(
-                          Integer.valueOf(UTF_8.decode(record.value().duplicate()).toString())));
+              .forEach(record ->
+                  values.add(Integer.valueOf(UTF_8.decode(record.value().duplicate()).toString())));
           cursor = Optional.of(result.cursor().encode());
         } while (values.size() < count && random.nextInt(4) > 0);
       }

@@ -53,10 +53,8 @@ class TransactionsTest {
     String request = poll(false) + "," + EVENTS;
     var attempts =
         IntStream.range(0, 8)
-            .mapToObj(
-                _ ->
-                    CompletableFuture.supplyAsync(
-                        () -> transact(request), Thread::startVirtualThread))
+            .mapToObj(_ ->
+                CompletableFuture.supplyAsync(() -> transact(request), Thread::startVirtualThread))
             .toList();
     assertThat(attempts.stream().map(CompletableFuture::join))
         .filteredOn(response -> response.ok(201).has("repeated"))
@@ -101,11 +99,10 @@ class TransactionsTest {
 
     var attempts =
         IntStream.range(0, 8)
-            .mapToObj(
-                _ ->
-                    CompletableFuture.supplyAsync(
-                        () -> transactWithKey("k", request).ok(201).has("repeated"),
-                        Thread::startVirtualThread))
+            .mapToObj(_ ->
+                CompletableFuture.supplyAsync(
+                    () -> transactWithKey("k", request).ok(201).has("repeated"),
+                    Thread::startVirtualThread))
             .toList();
     assertThat(attempts.stream().map(CompletableFuture::join)).containsOnlyOnce(false);
     deployment.api().send("PATCH", "/topic/" + name + "-a", "{\"partitions\":5}").ok(200);
@@ -124,13 +121,12 @@ class TransactionsTest {
     Map<String, String> inputs =
         new TreeMap<>(Map.of("cursor", cursor, "lease", take(), "offsets", offsets));
 
-    inputs.forEach(
-        (key, input) -> {
-          String request = input + "," + EVENTS;
-          assertThat(transactWithKey(key, request).ok(201).has("repeated")).isFalse();
-          assertThat(transactWithKey(key, request).ok(201).has("repeated")).isTrue();
-          transactWithKey(key, request.replace("'k'", "'other'")).problem(422, "id_reused");
-        });
+    inputs.forEach((key, input) -> {
+      String request = input + "," + EVENTS;
+      assertThat(transactWithKey(key, request).ok(201).has("repeated")).isFalse();
+      assertThat(transactWithKey(key, request).ok(201).has("repeated")).isTrue();
+      transactWithKey(key, request.replace("'k'", "'other'")).problem(422, "id_reused");
+    });
 
     assertThat(publishedValues()).hasSize(12);
   }
@@ -310,10 +306,9 @@ class TransactionsTest {
             "cursor",
             "'queue':'#','accept':'?'",
             "leases")
-        .forEach(
-            (request, expectedText) ->
-                assertThat(transact(request).text())
-                    .contains(expectedText, "\"may_be_appended\":false"));
+        .forEach((request, expectedText) ->
+            assertThat(transact(request).text())
+                .contains(expectedText, "\"may_be_appended\":false"));
     assertThat(get("/offset?group=#").findValuesAsString("lag")).containsOnly("2");
     assertThat(transact(poll(true) + "," + EVENTS).text()).contains("auto_commit=false");
     assertThat(publishedValues()).isEmpty();
@@ -381,9 +376,8 @@ class TransactionsTest {
 
   private List<String> publishedValues() {
     return Stream.of("a", "b")
-        .flatMap(
-            topic ->
-                Api.searchAll(this::get, "/search?topic=#-" + topic).findValues("value").stream())
+        .flatMap(topic ->
+            Api.searchAll(this::get, "/search?topic=#-" + topic).findValues("value").stream())
         .map(JsonNode::toString)
         .toList();
   }

@@ -253,13 +253,11 @@ class TwoServersModelTest {
       }
       SecondServerTest.assertHistoryIsReadable(first.api());
       ClusterArchiver archiver = first.deployment().onlineClusters().getFirst().backup();
-      eventually(
-          () ->
-              assertThat(second.api().get("/backup/" + backup + "/leases").ok(200).get("leases"))
-                  .filteredOn(
-                      lease ->
-                          lease.get("holder").asString().equals(archiver.holderId().toString()))
-                  .anyMatch(lease -> !lease.get("state").asString().equals("expired")));
+      eventually(() ->
+          assertThat(second.api().get("/backup/" + backup + "/leases").ok(200).get("leases"))
+              .filteredOn(
+                  lease -> lease.get("holder").asString().equals(archiver.holderId().toString()))
+              .anyMatch(lease -> !lease.get("state").asString().equals("expired")));
     }
 
     @Override

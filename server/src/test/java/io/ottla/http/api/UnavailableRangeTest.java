@@ -74,17 +74,16 @@ class UnavailableRangeTest {
   /** Takes one job at a time, until exactly these have been delivered. */
   private void awaitDelivered(List<Integer> expected) {
     List<Integer> delivered = new ArrayList<>();
-    eventually(
-        () -> {
-          while (true) {
-            Api.Response response = api.post("/queue/q/take", "{\"wait_ms\":0}");
-            if (response.status() != 200 || valuesOf(response).isEmpty()) {
-              break;
-            }
-            delivered.addAll(valuesOf(response));
-          }
-          assertThat(delivered).containsExactlyInAnyOrderElementsOf(expected);
-        });
+    eventually(() -> {
+      while (true) {
+        Api.Response response = api.post("/queue/q/take", "{\"wait_ms\":0}");
+        if (response.status() != 200 || valuesOf(response).isEmpty()) {
+          break;
+        }
+        delivered.addAll(valuesOf(response));
+      }
+      assertThat(delivered).containsExactlyInAnyOrderElementsOf(expected);
+    });
   }
 
   private JsonNode unavailableRanges() {
@@ -114,12 +113,10 @@ class UnavailableRangeTest {
 
     createQueue(moreSettings);
 
-    eventually(
-        () -> {
-          api.post("/queue/q/take", "{\"wait_ms\":0}");
-          assertThat(api.get("/queue/q").ok(200).required("status").asString())
-              .isEqualTo("unreadable");
-        });
+    eventually(() -> {
+      api.post("/queue/q/take", "{\"wait_ms\":0}");
+      assertThat(api.get("/queue/q").ok(200).required("status").asString()).isEqualTo("unreadable");
+    });
     awaitProblem("unreadable", api, "q");
   }
 
@@ -222,11 +219,10 @@ class UnavailableRangeTest {
     createQueue(moreSettings);
 
     awaitDelivered(allEventsExcept(10, 20));
-    eventually(
-        () -> {
-          api.post("/queue/q/take", "{\"wait_ms\":0}");
-          assertThat(api.get("/queue/q").ok(200).required("dead").asInt()).isEqualTo(10);
-        });
+    eventually(() -> {
+      api.post("/queue/q/take", "{\"wait_ms\":0}");
+      assertThat(api.get("/queue/q").ok(200).required("dead").asInt()).isEqualTo(10);
+    });
   }
 
   @Test
@@ -235,10 +231,9 @@ class UnavailableRangeTest {
 
     bucket.damageSegment(Damage.REMOVED, topic, 10);
 
-    eventually(
-        () ->
-            assertThat(valuesOf(api.get("/queue/q/jobs?state=ready")))
-                .isEqualTo(allEventsExcept(10, 20)));
+    eventually(() ->
+        assertThat(valuesOf(api.get("/queue/q/jobs?state=ready")))
+            .isEqualTo(allEventsExcept(10, 20)));
     assertUnreadable(api.get("/queue/q/jobs?state=ready").ok(200), 10, 20);
   }
 
@@ -289,15 +284,14 @@ class UnavailableRangeTest {
         request -> request.operation() == Operation.GET && request.key().contains(segment));
 
     ServiceError error =
-        errorOf(
-            () ->
-                BackupCopier.copy(
-                    bucket.store,
-                    new DirectoryStore(copy),
-                    Optional.empty(),
-                    Optional.empty(),
-                    (_, _, _) -> {},
-                    _ -> {}));
+        errorOf(() ->
+            BackupCopier.copy(
+                bucket.store,
+                new DirectoryStore(copy),
+                Optional.empty(),
+                Optional.empty(),
+                (_, _, _) -> {},
+                _ -> {}));
 
     assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
     assertThat(error.detail()).contains("incomplete", "offsets 10 to 19");

@@ -101,11 +101,10 @@ class UndoLossTest {
     Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
     var clients =
         IntStream.range(0, 4)
-            .mapToObj(
-                client ->
-                    CompletableFuture.runAsync(
-                        () -> sendUntilRejected(client % 2 == 0, acknowledged),
-                        Thread::startVirtualThread))
+            .mapToObj(client ->
+                CompletableFuture.runAsync(
+                    () -> sendUntilRejected(client % 2 == 0, acknowledged),
+                    Thread::startVirtualThread))
             .toList();
     await().until(() -> acknowledged.size() > 30);
     delete();

@@ -86,11 +86,10 @@ class UpgradeTest {
   void leadershipReturnsOnlyToANodeThatServes() {
     awaitCondition(() -> isDataLeader(2));
     nodes.nodes(2).setServing(false);
-    awaitCondition(
-        () -> {
-          raftBroker(2).transferLeadership(2, 1);
-          return raftBroker(1).status(2).leaderReady();
-        });
+    awaitCondition(() -> {
+      raftBroker(2).transferLeadership(2, 1);
+      return raftBroker(1).status(2).leaderReady();
+    });
 
     // The same balancer returns another group to node 3, so it has run in the meantime.
     for (int round = 0; round < 2; round++) {

@@ -50,10 +50,9 @@ class WaitingReadersTest {
       for (int number = 1; number <= 3; number++) {
         var group = cluster(node).dataGroup(number);
         await()
-            .until(
-                () ->
-                    group.leader().filter(leader -> leader.brokerId() == group.number()).isPresent()
-                        && group.leaderReader().isPresent());
+            .until(() ->
+                group.leader().filter(leader -> leader.brokerId() == group.number()).isPresent()
+                    && group.leaderReader().isPresent());
       }
     }
   }

@@ -103,10 +103,9 @@ class WebhookLookupsTest {
     post("other", "/events", "{'topic':'t','value':1}").ok(201);
 
     await()
-        .until(
-            () ->
-                nameServer.rejectedLookups() > rejectedRequests
-                    && attempts("other").contains("refused"));
+        .until(() ->
+            nameServer.rejectedLookups() > rejectedRequests
+                && attempts("other").contains("refused"));
     assertThat(attempts("hostile")).contains("\"attempts\":[]");
     nameServer.close();
     await().until(() -> attempts("hostile").contains("refused"));

@@ -285,11 +285,10 @@ class WebhooksTest {
     publish(1);
     HttpExchange request = nextRequest();
     var shutdown =
-        new FutureTask<>(
-            () -> {
-              server.close();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          server.close();
+          return true;
+        });
     Thread thread = Thread.ofPlatform().start(shutdown);
     await().until(() -> shutdown.isDone() || isClosingWebhooks(thread));
 

@@ -185,10 +185,8 @@ class WrongClockTest {
       assertThat(finish(api)).containsExactly("delayed");
       assertJobsRunAtTheirTime(api);
       skip(Duration.ofHours(25));
-      eventually(
-          () ->
-              assertThat(api.get("/events?topic=t&partition=0").ok(200).required("events"))
-                  .isEmpty());
+      eventually(() ->
+          assertThat(api.get("/events?topic=t&partition=0").ok(200).required("events")).isEmpty());
     }
   }
 
@@ -206,27 +204,24 @@ class WrongClockTest {
       nodes.createCluster("c");
       post(nodes.api(1), "/topic", "{'name':'t','partitions':3}").ok(201);
       post(nodes.api(1), "/queue", "{'name':'q','topics':['t']}").ok(201);
-      eventually(
-          () ->
-              assertThat(nodes.api(1).get("/topic/t").ok(200).findValuesAsString("leader"))
-                  .contains("3"));
+      eventually(() ->
+          assertThat(nodes.api(1).get("/topic/t").ok(200).findValuesAsString("leader"))
+              .contains("3"));
 
       suspend(Duration.ofHours(3));
       assertJobsRunAtTheirTime(nodes);
-      eventually(
-          () ->
-              assertThat(clockOf(nodes, 1).millis())
-                  .as("the ages agree")
-                  .isCloseTo(clockOf(nodes, 3).millis(), within(60_000L)));
+      eventually(() ->
+          assertThat(clockOf(nodes, 1).millis())
+              .as("the ages agree")
+              .isCloseTo(clockOf(nodes, 3).millis(), within(60_000L)));
 
       for (String direction : List.of("ahead of", "behind")) {
         odd.error = Duration.ofHours(direction.equals("behind") ? -3 : 3);
         assertJobsRunAtTheirTime(nodes);
         assertTimesAreTrue(nodes.api(3), direction.replace(' ', '-'));
-        eventually(
-            () ->
-                assertThat(nodes.api(1).get("/health/ready").text())
-                    .contains("the clock of node 3 is 10800 s " + direction));
+        eventually(() ->
+            assertThat(nodes.api(1).get("/health/ready").text())
+                .contains("the clock of node 3 is 10800 s " + direction));
       }
       odd.error = Duration.ZERO;
       eventually(
@@ -249,11 +244,10 @@ class WrongClockTest {
     skip(HOUR.plusMinutes(1));
     awaitTrueTime(nodes);
     List<String> delivered = new ArrayList<>();
-    eventually(
-        () -> {
-          delivered.addAll(finish(nodes.api(3)));
-          assertThat(delivered).hasSize(6);
-        });
+    eventually(() -> {
+      delivered.addAll(finish(nodes.api(3)));
+      assertThat(delivered).hasSize(6);
+    });
   }
 
   /** Skipped time reaches the other nodes with the next heartbeat. */

@@ -39,10 +39,9 @@ class UncommittedTokenChangeTest {
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),
             InstantSource.system());
     tokens.create("me", new Permissions(Optional.of(Role.ADMIN), List.of()), Optional.empty());
-    tokens.setReplicator(
-        (_, _) -> {
-          throw new NotCommittedException("no controller");
-        });
+    tokens.setReplicator((_, _) -> {
+      throw new NotCommittedException("no controller");
+    });
   }
 
   private static void assertNotCommitted(RequestHandler handler, Map<String, String> fields) {
@@ -70,10 +69,9 @@ class UncommittedTokenChangeTest {
   @Test
   void revocationThatCannotBeReplicatedDoesNotCallTheTokenMissing() {
     var tooLarge = new ServiceException(ErrorCode.TOO_MANY_TOKENS, "too large");
-    tokens.setReplicator(
-        (_, _) -> {
-          throw tooLarge;
-        });
+    tokens.setReplicator((_, _) -> {
+      throw tooLarge;
+    });
     Request request =
         TestRequests.anonymous(List.of("me"), Map.of(), TestHeaders.of(Map.of()), new byte[0], 0);
 

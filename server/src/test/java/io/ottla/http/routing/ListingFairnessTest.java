@@ -88,8 +88,7 @@ class ListingFairnessTest {
     int runningBefore = running.size();
     Thread thread = Thread.startVirtualThread(task);
     Awaitility.await()
-        .until(
-            () ->
-                running.size() > runningBefore || thread.getState() == Thread.State.TIMED_WAITING);
+        .until(() ->
+            running.size() > runningBefore || thread.getState() == Thread.State.TIMED_WAITING);
   }
 }

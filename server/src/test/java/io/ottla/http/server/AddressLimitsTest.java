@@ -247,11 +247,10 @@ class AddressLimitsTest {
 
         // The server accepts the connections at an unknown time, so the clock keeps moving.
         await()
-            .until(
-                () -> {
-                  nanoTime.addAndGet(HOUR.toNanos());
-                  return isClosed(silent) && isClosed(partialHandshake);
-                });
+            .until(() -> {
+              nanoTime.addAndGet(HOUR.toNanos());
+              return isClosed(silent) && isClosed(partialHandshake);
+            });
         await().until(() -> isServed(server, authority, GREEDY_CLIENT));
       } finally {
         server.stop();

@@ -233,12 +233,11 @@ class ApiConventionsTest {
         && names
             .valueStream()
             .map(name -> inputs.get(name.asString()))
-            .allMatch(
-                selector ->
-                    selector != null
-                        && !selector.has("default")
-                        && (typesOf(api, selector).noneMatch("array"::equals)
-                            || selector.path("minItems").asInt(0) > 0));
+            .allMatch(selector ->
+                selector != null
+                    && !selector.has("default")
+                    && (typesOf(api, selector).noneMatch("array"::equals)
+                        || selector.path("minItems").asInt(0) > 0));
   }
 
   /** Returns the schemas of the query parameters and of the fields of the JSON body. */

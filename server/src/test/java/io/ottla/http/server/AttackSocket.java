@@ -40,16 +40,15 @@ final class AttackSocket implements AutoCloseable {
 
   /** Starts to send the first bytes of a request, the given number of times. */
   void sendInBackground(byte[] request, int lengthBytes, int times) {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            for (int i = 0; i < times; i++) {
-              socket.getOutputStream().write(request, 0, lengthBytes);
-            }
-          } catch (IOException e) {
-            // The server may refuse a request by closing its connection.
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        for (int i = 0; i < times; i++) {
+          socket.getOutputStream().write(request, 0, lengthBytes);
+        }
+      } catch (IOException e) {
+        // The server may refuse a request by closing its connection.
+      }
+    });
   }
 
   /** Sends a request, and reads its response. Reads only the headers of a stream. */

@@ -53,12 +53,11 @@ class BodyCostTest {
 
   private static final List<Body> BODIES =
       bodies().entrySet().stream()
-          .map(
-              body ->
-                  new Body(
-                      body.getKey(),
-                      body.getValue().apply(SMALL_BYTES).getBytes(UTF_8),
-                      body.getValue().apply(LARGE_BYTES).getBytes(UTF_8)))
+          .map(body ->
+              new Body(
+                  body.getKey(),
+                  body.getValue().apply(SMALL_BYTES).getBytes(UTF_8),
+                  body.getValue().apply(LARGE_BYTES).getBytes(UTF_8)))
           .toList();
 
   private static EmptyDeployment deployment;
@@ -134,15 +133,14 @@ class BodyCostTest {
     RequestHeaders headers = TestHeaders.of(Map.of());
     for (BodyHandler handling : route.handlers().values()) {
       if (handling instanceof BodyHandler.Buffered(RequestHandler handler, int _)) {
-        BODIES.forEach(
-            body ->
-                assertLinear(
-                    route.method() + " " + route.segments() + ": " + body.name(),
-                    body,
-                    bytes ->
-                        handler.handle(
-                            TestRequests.anonymous(
-                                parameters, Map.of(), headers, bytes, bytes.length))));
+        BODIES.forEach(body ->
+            assertLinear(
+                route.method() + " " + route.segments() + ": " + body.name(),
+                body,
+                bytes ->
+                    handler.handle(
+                        TestRequests.anonymous(
+                            parameters, Map.of(), headers, bytes, bytes.length))));
       }
     }
   }
@@ -160,14 +158,10 @@ class BodyCostTest {
                 new ValueLine(
                     KeyPointer.parse("key", "/value/999999999/7"), /* keyOptional= */ false, null));
 
-    parsers.forEach(
-        (kind, parser) ->
-            BODIES.forEach(
-                body ->
-                    assertLinear(
-                        kind + ": " + body.name(),
-                        body,
-                        bytes -> parser.parse(bytes, 0, bytes.length))));
+    parsers.forEach((kind, parser) ->
+        BODIES.forEach(body ->
+            assertLinear(
+                kind + ": " + body.name(), body, bytes -> parser.parse(bytes, 0, bytes.length))));
   }
 
   /**

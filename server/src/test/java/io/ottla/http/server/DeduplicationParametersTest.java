@@ -65,11 +65,10 @@ class DeduplicationParametersTest {
             if (type == MediaType.ANY) {
               continue; // a provider chooses its own headers, and id_from selects among them
             }
-            probes.add(
-                () -> {
-                  probe(server.port(), route, type);
-                  return null;
-                });
+            probes.add(() -> {
+              probe(server.port(), route, type);
+              return null;
+            });
           }
         }
         for (Future<Void> probe : executor.invokeAll(probes)) {

@@ -149,11 +149,10 @@ class Http2Test {
 
   private RouteTable routes() {
     BodyHandler neverReads =
-        new BodyHandler.Streaming(
-            (_, _) -> {
-              testEnded.await();
-              return Reply.noContent();
-            });
+        new BodyHandler.Streaming((_, _) -> {
+          testEnded.await();
+          return Reply.noContent();
+        });
     return new RouteTable(
         List.of(
             Route.of("GET", "/one", _ -> Reply.text("one")),
@@ -497,13 +496,12 @@ class Http2Test {
       }
 
       // Each of these stays in the heap until the server can write again.
-      Thread.startVirtualThread(
-          () -> {
-            boolean isOpen = true;
-            while (isOpen) {
-              isOpen = http.send(windowUpdates(1_000));
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        boolean isOpen = true;
+        while (isOpen) {
+          isOpen = http.send(windowUpdates(1_000));
+        }
+      });
 
       // If Jetty runs out of input during a blocked write, it reads no more until that write ends.
       // So the client reads slowly, which ends each write and lets the next one block.
@@ -566,10 +564,9 @@ class Http2Test {
   /** The timeouts start at an unknown time, so the clock keeps moving. */
   private void advanceUntilIdle() {
     await()
-        .until(
-            () -> {
-              nanoTime.addAndGet(HOUR.toNanos());
-              return TestHttpServers.requestsInFlight(server) == 0;
-            });
+        .until(() -> {
+          nanoTime.addAndGet(HOUR.toNanos());
+          return TestHttpServers.requestsInFlight(server) == 0;
+        });
   }
 }

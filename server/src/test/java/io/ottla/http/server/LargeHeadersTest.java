@@ -93,10 +93,8 @@ class LargeHeadersTest {
     assertThat(response.status()).isEqualTo(204);
     assertThat(response.header("Connection")).isEqualTo("close");
     await()
-        .until(
-            () ->
-                TestHttpServers.connections(server) == 0
-                    && server.requestPool().reservedBytes() == 0);
+        .until(() ->
+            TestHttpServers.connections(server) == 0 && server.requestPool().reservedBytes() == 0);
   }
 
   @Test

@@ -146,10 +146,9 @@ class OwnerSharingTest {
       socket.close();
     }
     await()
-        .until(
-            () ->
-                TestHttpServers.requestsInFlight(server) == 0
-                    && server.requestPool().reservedBytes() == 0);
+        .until(() ->
+            TestHttpServers.requestsInFlight(server) == 0
+                && server.requestPool().reservedBytes() == 0);
     server.stop();
   }
 

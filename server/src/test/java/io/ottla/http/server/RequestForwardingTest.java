@@ -211,12 +211,11 @@ class RequestForwardingTest {
    */
   private Reply handleAfterLosingLeadership(Nodes node) {
     Awaitility.await()
-        .until(
-            () -> {
-              node.quorum().stepDown();
-              return node.quorum().controllerId().stream()
-                  .anyMatch(controller -> controller != node.members().id());
-            });
+        .until(() -> {
+          node.quorum().stepDown();
+          return node.quorum().controllerId().stream()
+              .anyMatch(controller -> controller != node.members().id());
+        });
     return handle(node);
   }
 
@@ -255,12 +254,11 @@ class RequestForwardingTest {
     for (int node = 1; node <= NODE_COUNT; node++) {
       try (Api api = api(node)) {
         Awaitility.await()
-            .until(
-                () -> {
-                  int controller = controllerId();
-                  Api.Reply reply = api.get("/who");
-                  return reply.status() == 200 && reply.body().asInt() == controller;
-                });
+            .until(() -> {
+              int controller = controllerId();
+              Api.Reply reply = api.get("/who");
+              return reply.status() == 200 && reply.body().asInt() == controller;
+            });
       }
     }
   }
@@ -277,11 +275,10 @@ class RequestForwardingTest {
       Awaitility.await().until(() -> handledBy.size() == clients.size());
 
       Awaitility.await()
-          .until(
-              () ->
-                  TestHttpServers.requestsInFlight(follower) == 0
-                      && TestHttpServers.connections(servers.get(controllerId() - 1))
-                          == RequestForwarder.MAX_IDLE_UPSTREAMS);
+          .until(() ->
+              TestHttpServers.requestsInFlight(follower) == 0
+                  && TestHttpServers.connections(servers.get(controllerId() - 1))
+                      == RequestForwarder.MAX_IDLE_UPSTREAMS);
       Awaitility.await().until(() -> follower.requestPool().reservedBytes() == 0);
     } finally {
       for (RawHttp client : clients) {

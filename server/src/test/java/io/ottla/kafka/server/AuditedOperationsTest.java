@@ -323,12 +323,8 @@ class AuditedOperationsTest {
     Object body = server.http("root", request).body();
     if (request.startsWith("POST /restore")) {
       await()
-          .until(
-              () ->
-                  !server
-                      .ok("root", "GET /restore")
-                      .findValuesAsString("state")
-                      .contains("running"));
+          .until(() ->
+              !server.ok("root", "GET /restore").findValuesAsString("state").contains("running"));
     }
     return body;
   }

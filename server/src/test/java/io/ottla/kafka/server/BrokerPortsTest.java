@@ -345,13 +345,10 @@ class BrokerPortsTest {
           producer.send(new ProducerRecord<>("t", partition, "", sent.getLast())).get();
         }
         await()
-            .until(
-                () -> {
-                  consumer
-                      .poll(Duration.ofMillis(100))
-                      .forEach(record -> received.add(record.value()));
-                  return received.size() >= sent.size();
-                });
+            .until(() -> {
+              consumer.poll(Duration.ofMillis(100)).forEach(record -> received.add(record.value()));
+              return received.size() >= sent.size();
+            });
         consumer.commitSync();
         assertThat(admin.describeCluster().nodes().get())
             .extracting(node -> node.id() + " " + node.host() + ":" + node.port())
@@ -368,9 +365,8 @@ class BrokerPortsTest {
     List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
     var result =
-        ServiceResult.of(
-            () ->
-                services.clusters().alter("c1", OptionalInt.of(defaultPortSocket.getLocalPort())));
+        ServiceResult.of(() ->
+            services.clusters().alter("c1", OptionalInt.of(defaultPortSocket.getLocalPort())));
     assertThat(result)
         .isInstanceOfSatisfying(
             ServiceResult.Rejected.class,

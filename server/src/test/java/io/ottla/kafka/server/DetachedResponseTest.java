@@ -34,11 +34,10 @@ class DetachedResponseTest {
 
   private Response detach(Call<HeartbeatRequestData> call) {
     holdsMemory.add(fixture.memory.reservedBytes() > 0);
-    return new Response.Detached(
-        () -> {
-          holdsMemory.add(fixture.memory.reservedBytes() > 0);
-          call.budget().reserve(100_000);
-          return new Response.Ready(new HeartbeatResponse(new HeartbeatResponseData()));
-        });
+    return new Response.Detached(() -> {
+      holdsMemory.add(fixture.memory.reservedBytes() > 0);
+      call.budget().reserve(100_000);
+      return new Response.Ready(new HeartbeatResponse(new HeartbeatResponseData()));
+    });
   }
 }

@@ -355,9 +355,8 @@ class ForeignObjectsTest {
 
     try (EmptyDeployment deployment = new EmptyDeployment(directory.resolve("routes"))) {
       assertThat(deployment.routes())
-          .filteredOn(
-              route ->
-                  requests.stream().noneMatch(request -> matches(route, request[0], request[1])))
+          .filteredOn(route ->
+              requests.stream().noneMatch(request -> matches(route, request[0], request[1])))
           .isEmpty();
     }
   }

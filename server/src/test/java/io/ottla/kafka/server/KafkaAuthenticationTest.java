@@ -337,14 +337,12 @@ class KafkaAuthenticationTest {
 
       tokens.revoke("revoked");
 
-      assertThatThrownBy(
-              () ->
-                  Awaitility.await()
-                      .until(
-                          () -> {
-                            admin.describeCluster().clusterId().get();
-                            return false;
-                          }))
+      assertThatThrownBy(() ->
+              Awaitility.await()
+                  .until(() -> {
+                    admin.describeCluster().clusterId().get();
+                    return false;
+                  }))
           .rootCause()
           .isInstanceOf(SaslAuthenticationException.class);
     }

@@ -133,11 +133,10 @@ class KafkaConnectionTest {
             9,
             _ -> {
               allStarted.countDown();
-              return new Response.Pending(
-                  () -> {
-                    allStarted.await(); // completes only if all three are in flight
-                    return new Response.Ready(new ProduceResponse(new ProduceResponseData()));
-                  });
+              return new Response.Pending(() -> {
+                allStarted.await(); // completes only if all three are in flight
+                return new Response.Ready(new ProduceResponse(new ProduceResponseData()));
+              });
             });
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
       byte[] responses =
@@ -160,11 +159,10 @@ class KafkaConnectionTest {
             3,
             9,
             _ ->
-                new Response.Pending(
-                    () -> {
-                      events.add("published");
-                      return new Response.NoResponse();
-                    }));
+                new Response.Pending(() -> {
+                  events.add("published");
+                  return new Response.NoResponse();
+                }));
     Api<?> heartbeat =
         Api.<HeartbeatRequestData>of(
             ApiKeys.HEARTBEAT,
@@ -195,11 +193,10 @@ class KafkaConnectionTest {
             3,
             9,
             call ->
-                new Response.Pending(
-                    () ->
-                        call.body().acks() == 0
-                            ? new Response.Close("rejected")
-                            : new Response.Ready(new ProduceResponse(new ProduceResponseData()))));
+                new Response.Pending(() ->
+                    call.body().acks() == 0
+                        ? new Response.Close("rejected")
+                        : new Response.Ready(new ProduceResponse(new ProduceResponseData()))));
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
       byte[] failingRequest = produceRequest((short) 0, 1);
 

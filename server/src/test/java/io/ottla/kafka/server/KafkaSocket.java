@@ -94,16 +94,15 @@ public final class KafkaSocket implements AutoCloseable {
 
   /** Starts to send the first bytes of a frame repeatedly, until the connection is closed. */
   void sendInBackground(byte[] frame, int lengthBytes, int times) {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            for (int i = 0; i < times; i++) {
-              socket.getOutputStream().write(frame, 0, lengthBytes);
-            }
-          } catch (IOException e) {
-            // Either side has closed the connection, which is how a stalled client ends.
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        for (int i = 0; i < times; i++) {
+          socket.getOutputStream().write(frame, 0, lengthBytes);
+        }
+      } catch (IOException e) {
+        // Either side has closed the connection, which is how a stalled client ends.
+      }
+    });
   }
 
   @Override

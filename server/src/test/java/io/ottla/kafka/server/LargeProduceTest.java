@@ -183,16 +183,15 @@ class LargeProduceTest {
   /** Has -1 for a partition that does not accept batches yet. */
   private static List<Long> endOffsets(Topic topic) {
     return IntStream.range(0, topic.partitions())
-        .mapToObj(
-            partition ->
-                cluster
-                    .listenerBroker()
-                    .cluster()
-                    .dataGroup(topic, partition)
-                    .leaderReader()
-                    .flatMap(reader -> reader.offsets(topic.id(), partition))
-                    .map(offsets -> offsets.logEndOffset())
-                    .orElse(-1L))
+        .mapToObj(partition ->
+            cluster
+                .listenerBroker()
+                .cluster()
+                .dataGroup(topic, partition)
+                .leaderReader()
+                .flatMap(reader -> reader.offsets(topic.id(), partition))
+                .map(offsets -> offsets.logEndOffset())
+                .orElse(-1L))
         .toList();
   }
 

@@ -56,9 +56,8 @@ public final class SecuredServerFixture implements AutoCloseable {
     public Optional<Principal> authenticate(String name) {
       return Optional.ofNullable(permissionsByName.get(name))
           .map(text -> text.isEmpty() ? Permissions.NONE : Permissions.parse(text))
-          .map(
-              permissions ->
-                  new Principal(name, permissions, RateLimits.NONE, name, Authentication.TOKEN));
+          .map(permissions ->
+              new Principal(name, permissions, RateLimits.NONE, name, Authentication.TOKEN));
     }
 
     @Override

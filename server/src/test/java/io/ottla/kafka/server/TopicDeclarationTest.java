@@ -170,18 +170,17 @@ class TopicDeclarationTest {
 
   private static void awaitIsr(TerraformTopic topic, int size) {
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(topic.plan(admin)).isEqualTo(Plan.NO_CHANGE);
-              assertThat(Integer.parseInt(setting(topic, "min.insync.replicas").value()))
-                  .isBetween(1, size);
-              for (TopicPartitionInfo partition : topic.describe(admin)) {
-                assertThat(partition.isr())
-                    .hasSize(size)
-                    .doesNotHaveDuplicates()
-                    .contains(partition.leader());
-              }
-            });
+        .untilAsserted(() -> {
+          assertThat(topic.plan(admin)).isEqualTo(Plan.NO_CHANGE);
+          assertThat(Integer.parseInt(setting(topic, "min.insync.replicas").value()))
+              .isBetween(1, size);
+          for (TopicPartitionInfo partition : topic.describe(admin)) {
+            assertThat(partition.isr())
+                .hasSize(size)
+                .doesNotHaveDuplicates()
+                .contains(partition.leader());
+          }
+        });
   }
 
   private static ConfigEntry setting(TerraformTopic topic, String name) throws Exception {

@@ -45,9 +45,8 @@ class KeyedCollectionTest {
       assertThat(
               Arrays.stream(owner.getMethods())
                   .filter(method -> method.getName().equals(call.name()))
-                  .map(
-                      method ->
-                          MethodType.methodType(method.getReturnType(), method.getParameterTypes()))
+                  .map(method ->
+                      MethodType.methodType(method.getReturnType(), method.getParameterTypes()))
                   .map(MethodType::toMethodDescriptorString))
           .as(call.toString())
           .contains(call.descriptor());

@@ -17,13 +17,12 @@ class DerivedFormatsTest {
     Golden golden = Golden.named("derived-formats");
 
     DerivedFormats.all()
-        .forEach(
-            (name, codec) -> {
-              boolean isHandWritten = codec.layout().equals(codec.type().getSimpleName());
-              if (!isHandWritten) {
-                golden.add(name, codec.layout());
-              }
-            });
+        .forEach((name, codec) -> {
+          boolean isHandWritten = codec.layout().equals(codec.type().getSimpleName());
+          if (!isHandWritten) {
+            golden.add(name, codec.layout());
+          }
+        });
 
     golden.verify();
   }
@@ -39,9 +38,8 @@ class DerivedFormatsTest {
 
     assertThat(statements)
         .isNotEmpty()
-        .allMatch(
-            statement ->
-                statement.matches(
-                    "(?s)[\\s\\w]*static final BinaryCodec<[^=]*=\\s*RecordCodecs\\.\\w+\\(.*"));
+        .allMatch(statement ->
+            statement.matches(
+                "(?s)[\\s\\w]*static final BinaryCodec<[^=]*=\\s*RecordCodecs\\.\\w+\\(.*"));
   }
 }

@@ -15,12 +15,11 @@ class UninterruptiblesTest {
     AtomicBoolean interrupted = new AtomicBoolean();
     Thread thread =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  Uninterruptibles.await(latch::await);
-                  waitCompleted.set(latch.getCount() == 0);
-                  interrupted.set(Thread.currentThread().isInterrupted());
-                });
+            .start(() -> {
+              Uninterruptibles.await(latch::await);
+              waitCompleted.set(latch.getCount() == 0);
+              interrupted.set(Thread.currentThread().isInterrupted());
+            });
     Awaitility.await().until(() -> thread.getState() == Thread.State.WAITING);
 
     thread.interrupt();

@@ -54,12 +54,11 @@ class FairPermitsTest {
     Permit first = BUSY.call(permits::acquire);
     for (Claimant claimant : List.of(BUSY, BUSY, BUSY, OTHER)) {
       Thread thread =
-          Thread.startVirtualThread(
-              () -> {
-                try (var _ = claimant.call(permits::acquire)) {
-                  order.add(claimant);
-                }
-              });
+          Thread.startVirtualThread(() -> {
+            try (var _ = claimant.call(permits::acquire)) {
+              order.add(claimant);
+            }
+          });
       Awaitility.await().until(() -> thread.getState() == Thread.State.WAITING);
       threads.add(thread);
     }

@@ -144,15 +144,14 @@ class JournalledStateMachineTest {
     Thread thread =
         Thread.ofPlatform()
             .daemon()
-            .start(
-                () -> {
-                  var _ = state.flush(11);
-                  written.countDown();
-                  while (working.get()) {
-                    Thread.onSpinWait();
-                  }
-                  waitForWork();
-                });
+            .start(() -> {
+              var _ = state.flush(11);
+              written.countDown();
+              while (working.get()) {
+                Thread.onSpinWait();
+              }
+              waitForWork();
+            });
     written.await();
     opened.set(false);
     state.wakeWriter(() -> journal);

@@ -197,11 +197,8 @@ class RatisPatchesTest {
       var journal = (RaftLogBase) replica.division.getRaftLog();
       Thread eviction =
           Thread.getAllStackTraces().keySet().stream()
-              .filter(
-                  thread ->
-                      thread
-                          .getName()
-                          .startsWith(replica.division.getMemberId() + "-cacheEviction"))
+              .filter(thread ->
+                  thread.getName().startsWith(replica.division.getMemberId() + "-cacheEviction"))
               .max(Comparator.comparingLong(Thread::threadId))
               .orElseThrow();
       await().until(() -> eviction.getState() == Thread.State.WAITING);
@@ -216,10 +213,9 @@ class RatisPatchesTest {
       }
 
       await()
-          .until(
-              () ->
-                  !eviction.isAlive()
-                      || (isJoining(closer, eviction) && isLockedOutBy(eviction, closer)));
+          .until(() ->
+              !eviction.isAlive()
+                  || (isJoining(closer, eviction) && isLockedOutBy(eviction, closer)));
       boolean isDeadlocked = eviction.isAlive();
       closer.interrupt();
       closer.join();

@@ -362,13 +362,9 @@ class RebuildPowerFailureTest {
     disk.deleteTree(FILES.checkpoints());
 
     assertThat(
-            catchThrowable(
-                () ->
-                    rebuild.copy(
-                        new FakeSource(disk, NEW_CHECKPOINT),
-                        FileCheck.NONE,
-                        true,
-                        (_, _, _) -> {})))
+            catchThrowable(() ->
+                rebuild.copy(
+                    new FakeSource(disk, NEW_CHECKPOINT), FileCheck.NONE, true, (_, _, _) -> {})))
         .isInstanceOf(IllegalStateException.class);
     rebuild.finish();
 

@@ -62,17 +62,15 @@ class RebuildThreadsTest {
     CompletableFuture<Boolean> interruptedAfterJoin = new CompletableFuture<>();
     Thread joiningThread =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  threads.join();
-                  interruptedAfterJoin.complete(Thread.currentThread().isInterrupted());
-                });
+            .start(() -> {
+              threads.join();
+              interruptedAfterJoin.complete(Thread.currentThread().isInterrupted());
+            });
     Awaitility.await().until(() -> joiningThread.getState() == Thread.State.WAITING);
     joiningThread.interrupt();
     Awaitility.await()
-        .until(
-            () ->
-                !joiningThread.isInterrupted() && joiningThread.getState() == Thread.State.WAITING);
+        .until(() ->
+            !joiningThread.isInterrupted() && joiningThread.getState() == Thread.State.WAITING);
     assertThat(interruptedAfterJoin).isNotDone();
 
     resume.countDown();

@@ -43,13 +43,11 @@ class TimeLimitedSourceTest {
   void sourceThatOpensAfterTimeoutIsClosed() {
     TimeLimitedSource source = new TimeLimitedSource(2, 0, () -> false);
 
-    assertThatThrownBy(
-            () ->
-                source.open(
-                    () -> {
-                      await(unblockSource);
-                      return Optional.of(delegate);
-                    }))
+    assertThatThrownBy(() ->
+            source.open(() -> {
+              await(unblockSource);
+              return Optional.of(delegate);
+            }))
         .isInstanceOf(SourceTimeoutException.class);
     assertThat(source.hasPendingCall()).isTrue();
     assertThat(closeCount).hasValue(0);

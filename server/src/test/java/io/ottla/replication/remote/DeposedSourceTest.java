@@ -69,18 +69,17 @@ class DeposedSourceTest {
    */
   private static void submitUntilApplied(RemoteTestCluster cluster, int id, String payload) {
     Awaitility.await()
-        .until(
-            () -> {
-              Optional<Leadership> leadership = cluster.leadershipOf(id);
-              return leadership.isPresent()
-                  && RemoteTestCluster.awaitResult(
-                          cluster
-                              .node(id)
-                              .network
-                              .group(RemoteTestCluster.GROUP)
-                              .submit(leadership.get().term(), RemoteTestCluster.bytes(payload)))
-                      instanceof ProposalOutcome.Applied;
-            });
+        .until(() -> {
+          Optional<Leadership> leadership = cluster.leadershipOf(id);
+          return leadership.isPresent()
+              && RemoteTestCluster.awaitResult(
+                      cluster
+                          .node(id)
+                          .network
+                          .group(RemoteTestCluster.GROUP)
+                          .submit(leadership.get().term(), RemoteTestCluster.bytes(payload)))
+                  instanceof ProposalOutcome.Applied;
+        });
   }
 
   private static void deleteAllButVoteFile(RemoteTestCluster cluster, TestNode anyNode)

@@ -57,11 +57,10 @@ class QuiescenceTest {
   private void commitAndQuiesce(List<Integer> ids, String payload) {
     await().until(() -> ids.stream().anyMatch(id -> tryCommit(id, payload)));
     await()
-        .until(
-            () ->
-                leaderAmong(ids)
-                    .filter(leader -> quiescentFollowers(leader) >= ids.size() - 1)
-                    .isPresent());
+        .until(() ->
+            leaderAmong(ids)
+                .filter(leader -> quiescentFollowers(leader) >= ids.size() - 1)
+                .isPresent());
   }
 
   private boolean tryCommit(int id, String payload) {
@@ -93,10 +92,9 @@ class QuiescenceTest {
     long lastHeartbeat = heartbeats.responseCount() + heartbeatCount;
     long requestCount = cluster.raftRequestCount();
     await()
-        .until(
-            () ->
-                heartbeats.responseCount() >= lastHeartbeat
-                    || cluster.raftRequestCount() > requestCount);
+        .until(() ->
+            heartbeats.responseCount() >= lastHeartbeat
+                || cluster.raftRequestCount() > requestCount);
     return cluster.raftRequestCount() == requestCount;
   }
 
@@ -145,11 +143,10 @@ class QuiescenceTest {
     cluster.start(3, true);
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(CommitIndexes.knownTo(cluster.node(2).network, 2, GROUP))
-                    .hasSize(3)
-                    .allMatch(known -> known >= index));
+        .untilAsserted(() ->
+            assertThat(CommitIndexes.knownTo(cluster.node(2).network, 2, GROUP))
+                .hasSize(3)
+                .allMatch(known -> known >= index));
   }
 
   @ParameterizedTest

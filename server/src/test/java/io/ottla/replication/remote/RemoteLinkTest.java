@@ -71,18 +71,17 @@ class RemoteLinkTest {
   private static void submitUntilApplied(
       RemoteTestCluster cluster, List<Integer> ids, String payload) {
     Awaitility.await()
-        .until(
-            () -> {
-              for (int id : ids) {
-                if (cluster.leadershipOf(id).isPresent()) {
-                  ProposalOutcome outcome =
-                      RemoteTestCluster.awaitResult(submit(cluster.node(id), payload));
-                  assertThat(outcome).isNotInstanceOf(ProposalOutcome.Unknown.class);
-                  return outcome instanceof ProposalOutcome.Applied;
-                }
-              }
-              return false;
-            });
+        .until(() -> {
+          for (int id : ids) {
+            if (cluster.leadershipOf(id).isPresent()) {
+              ProposalOutcome outcome =
+                  RemoteTestCluster.awaitResult(submit(cluster.node(id), payload));
+              assertThat(outcome).isNotInstanceOf(ProposalOutcome.Unknown.class);
+              return outcome instanceof ProposalOutcome.Applied;
+            }
+          }
+          return false;
+        });
   }
 
   private static CompletableFuture<ProposalOutcome> submit(TestNode leader, String payload) {
@@ -162,13 +161,8 @@ class RemoteLinkTest {
 
       Awaitility.await()
           .during(electionTimeout.multipliedBy(5))
-          .until(
-              () ->
-                  leader
-                      .network
-                      .group(RemoteTestCluster.GROUP)
-                      .leadership()
-                      .equals(initialLeadership));
+          .until(() ->
+              leader.network.group(RemoteTestCluster.GROUP).leadership().equals(initialLeadership));
       cluster.disk.resume();
       assertThat(RemoteTestCluster.awaitResult(proposal))
           .isInstanceOf(ProposalOutcome.Applied.class);
@@ -231,12 +225,8 @@ class RemoteLinkTest {
       submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "not at the third");
 
       Awaitility.await()
-          .until(
-              () ->
-                  follower
-                      .status(RemoteTestCluster.GROUP)
-                      .stalledOperations()
-                      .contains("catch-up"));
+          .until(() ->
+              follower.status(RemoteTestCluster.GROUP).stalledOperations().contains("catch-up"));
       Awaitility.await()
           .until(
               () -> follower.outOfSyncReason(RemoteTestCluster.GROUP).orElse(""),
@@ -281,15 +271,13 @@ class RemoteLinkTest {
       submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "before");
       // A confirmation sends heartbeats, which tell the followers that the entry is committed.
       Awaitility.await()
-          .until(
-              () ->
-                  oldLeader
-                          .network
-                          .localGroup(RemoteTestCluster.GROUP)
-                          .confirmLeadership(RESPONSE_TIMEOUT)
-                      && RemoteTestCluster.NODE_IDS.stream()
-                          .allMatch(
-                              id -> appliedIndex(cluster.node(id)) == appliedIndex(oldLeader)));
+          .until(() ->
+              oldLeader
+                      .network
+                      .localGroup(RemoteTestCluster.GROUP)
+                      .confirmLeadership(RESPONSE_TIMEOUT)
+                  && RemoteTestCluster.NODE_IDS.stream()
+                      .allMatch(id -> appliedIndex(cluster.node(id)) == appliedIndex(oldLeader)));
 
       cluster.terminate(oldLeader.id);
 

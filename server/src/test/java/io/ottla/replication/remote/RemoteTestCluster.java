@@ -217,16 +217,15 @@ final class RemoteTestCluster implements AutoCloseable {
   List<String> awaitConvergence() {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(20))
-        .untilAsserted(
-            () -> {
-              List<List<String>> contents = new ArrayList<>();
-              for (int id : NODE_IDS) {
-                assertThat(node(id).broker.status(GROUP).running()).isTrue();
-                contents.add(node(id).state.payloads());
-              }
-              assertThat(contents.get(1)).isEqualTo(contents.get(0));
-              assertThat(contents.get(2)).isEqualTo(contents.get(0));
-            });
+        .untilAsserted(() -> {
+          List<List<String>> contents = new ArrayList<>();
+          for (int id : NODE_IDS) {
+            assertThat(node(id).broker.status(GROUP).running()).isTrue();
+            contents.add(node(id).state.payloads());
+          }
+          assertThat(contents.get(1)).isEqualTo(contents.get(0));
+          assertThat(contents.get(2)).isEqualTo(contents.get(0));
+        });
     try {
       return node(1).state.payloads();
     } catch (IOException e) {

@@ -86,14 +86,13 @@ class SerialRpcSenderTest {
       long pauseNanos = random.nextLong(300_000);
       Thread closingThread =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    long startNanos = System.nanoTime();
-                    while (System.nanoTime() - startNanos < pauseNanos) {
-                      Thread.onSpinWait();
-                    }
-                    sender.close();
-                  });
+              .start(() -> {
+                long startNanos = System.nanoTime();
+                while (System.nanoTime() - startNanos < pauseNanos) {
+                  Thread.onSpinWait();
+                }
+                sender.close();
+              });
       for (int i = 0; i < 20; i++) {
         CompletableFuture<Frame> call = sender.call(numberedFrame(1), TIMEOUT);
         try {

@@ -33,11 +33,10 @@ class SlowLinksTest {
         new RemoteTestCluster(directory, ReplicationSettings.production(), Duration.ofSeconds(3));
     cluster.awaitPreferredLeader();
     Awaitility.await()
-        .until(
-            () ->
-                RemoteTestCluster.NODE_IDS.stream()
-                    .allMatch(
-                        id -> cluster.node(id).broker.status(RemoteTestCluster.GROUP).upToDate()));
+        .until(() ->
+            RemoteTestCluster.NODE_IDS.stream()
+                .allMatch(
+                    id -> cluster.node(id).broker.status(RemoteTestCluster.GROUP).upToDate()));
     for (int id : RemoteTestCluster.NODE_IDS) {
       cluster.crash(id);
       RemoteTestCluster.NODE_IDS.forEach(

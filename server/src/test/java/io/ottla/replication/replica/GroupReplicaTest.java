@@ -127,15 +127,14 @@ class GroupReplicaTest {
     Thread writer =
         Thread.ofPlatform()
             .daemon()
-            .start(
-                () -> {
-                  var _ = replica.flush(1);
-                  try {
-                    var _ = new CountDownLatch(1).await(1, TimeUnit.HOURS);
-                  } catch (InterruptedException e) {
-                    replica.notifyLogFailed(new ClosedByInterruptException(), null);
-                  }
-                });
+            .start(() -> {
+              var _ = replica.flush(1);
+              try {
+                var _ = new CountDownLatch(1).await(1, TimeUnit.HOURS);
+              } catch (InterruptedException e) {
+                replica.notifyLogFailed(new ClosedByInterruptException(), null);
+              }
+            });
     Awaitility.await().until(() -> writer.getState() == Thread.State.TIMED_WAITING);
     RaftLog closedLog = FakeDivision.proxy((_, _) -> false, RaftLog.class);
 

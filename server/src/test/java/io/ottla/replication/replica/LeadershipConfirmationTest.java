@@ -62,14 +62,13 @@ class LeadershipConfirmationTest {
     CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
     Thread waiter =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    confirmed.complete(confirmation.await(5, LONG_TIMEOUT));
-                  } catch (InterruptedException e) {
-                    confirmed.completeExceptionally(e);
-                  }
-                });
+            .start(() -> {
+              try {
+                confirmed.complete(confirmation.await(5, LONG_TIMEOUT));
+              } catch (InterruptedException e) {
+                confirmed.completeExceptionally(e);
+              }
+            });
     heartbeatRequested.await();
 
     confirmation.recordResponse("c", 5, System.nanoTime());

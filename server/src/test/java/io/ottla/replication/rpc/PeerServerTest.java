@@ -209,17 +209,16 @@ class PeerServerTest {
     AtomicReference<Socket> acceptedSocket = new AtomicReference<>();
     try (ServerSocket stalledServer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try {
-                  Socket accepted = stalledServer.accept();
-                  acceptedSocket.set(accepted);
-                  Frame.read(new DataInputStream(accepted.getInputStream()), Hello.MAX_BODY_BYTES);
-                  Hello.response(Hello.MAX_VERSION).write(accepted.getOutputStream());
-                } catch (IOException e) {
-                  throw new AssertionError(e);
-                }
-              });
+          .start(() -> {
+            try {
+              Socket accepted = stalledServer.accept();
+              acceptedSocket.set(accepted);
+              Frame.read(new DataInputStream(accepted.getInputStream()), Hello.MAX_BODY_BYTES);
+              Hello.response(Hello.MAX_VERSION).write(accepted.getOutputStream());
+            } catch (IOException e) {
+              throw new AssertionError(e);
+            }
+          });
       try (PeerConnection connection =
           PeerConnection.open(
               (InetSocketAddress) stalledServer.getLocalSocketAddress(),

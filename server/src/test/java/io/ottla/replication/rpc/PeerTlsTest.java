@@ -173,9 +173,8 @@ class PeerTlsTest {
   void rejectsServerCertificateForAnotherAddress() throws Exception {
     PeerTls clientTls = openClient(clientFiles);
     try (PeerServer impostor = PeerServer.start(ephemeralAddress(), Optional.of(clientTls))) {
-      assertThatThrownBy(
-              () ->
-                  PeerConnection.open(impostor.address(), Optional.of(clientTls), "echo", TIMEOUT))
+      assertThatThrownBy(() ->
+              PeerConnection.open(impostor.address(), Optional.of(clientTls), "echo", TIMEOUT))
           .hasMessageContaining("127.0.0.1");
     }
   }
@@ -304,11 +303,10 @@ class PeerTlsTest {
     install(files.key(), Files.readString(untrustedFiles.key()));
     install(files.certificate(), Files.readString(untrustedFiles.certificate()));
     await()
-        .untilAsserted(
-            () -> {
-              clientTls.poll();
-              assertThat(clientTls.warnings()).singleElement().asString().contains("handshake");
-            });
+        .untilAsserted(() -> {
+          clientTls.poll();
+          assertThat(clientTls.warnings()).singleElement().asString().contains("handshake");
+        });
 
     install(serverFiles.authorities(), Files.readString(untrustedFiles.authorities()));
     serverTls.poll();

@@ -25,22 +25,21 @@ class AppendGateTest {
     Thread thread =
         Thread.ofPlatform()
             .daemon()
-            .start(
-                () -> {
-                  try {
-                    gate.execute(
-                            () -> {
-                              startedRequests.add(name);
-                              return fsync;
-                            })
-                        .join();
-                    outcome.complete("acked");
-                  } catch (IOException e) {
-                    outcome.complete(e.getMessage());
-                  } catch (CompletionException e) {
-                    outcome.complete(e.getCause().getMessage());
-                  }
-                });
+            .start(() -> {
+              try {
+                gate.execute(
+                        () -> {
+                          startedRequests.add(name);
+                          return fsync;
+                        })
+                    .join();
+                outcome.complete("acked");
+              } catch (IOException e) {
+                outcome.complete(e.getMessage());
+              } catch (CompletionException e) {
+                outcome.complete(e.getCause().getMessage());
+              }
+            });
     Awaitility.await().until(() -> outcome.isDone() || thread.getState() == Thread.State.WAITING);
     return outcome;
   }

@@ -85,11 +85,10 @@ class FailoverTest {
       var follower =
           cluster.network.localEndpoint(followerId).connectedReplica(group).orElseThrow();
       Awaitility.await()
-          .until(
-              () -> {
-                FirstElection.startElection(follower.division());
-                return follower.leaderId().isEmpty();
-              });
+          .until(() -> {
+            FirstElection.startElection(follower.division());
+            return follower.leaderId().isEmpty();
+          });
 
       FirstElection.await(1, List.of(cluster.network));
 
@@ -131,10 +130,9 @@ class FailoverTest {
       cluster.network.beginShutdown();
       cluster.crash(leader.brokerId());
 
-      assertThatThrownBy(
-              () ->
-                  cluster.network.checkVoteAllowed(
-                      group, cluster.network.peerId(nextLeader), voter, lastEntry))
+      assertThatThrownBy(() ->
+              cluster.network.checkVoteAllowed(
+                  group, cluster.network.peerId(nextLeader), voter, lastEntry))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("the cluster is shutting down");
     }

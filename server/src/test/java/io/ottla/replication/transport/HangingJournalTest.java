@@ -61,12 +61,11 @@ class HangingJournalTest {
     disk.hang(cluster.brokerDirectory(1));
     GroupReplica leader = replica(cluster);
     Awaitility.await()
-        .until(
-            () -> {
-              // Submit on every poll, because broker 1 may have lost its leadership temporarily.
-              Thread.ofPlatform().daemon().start(() -> submitUntilFull(leader));
-              return isLocked(journal);
-            });
+        .until(() -> {
+          // Submit on every poll, because broker 1 may have lost its leadership temporarily.
+          Thread.ofPlatform().daemon().start(() -> submitUntilFull(leader));
+          return isLocked(journal);
+        });
   }
 
   /**
@@ -127,14 +126,13 @@ class HangingJournalTest {
       try (disk;
           AutoCloseableLock _ = journal.writeLock()) {
         Awaitility.await()
-            .until(
-                () ->
-                    cluster
-                        .network
-                        .group(1)
-                        .leadership()
-                        .filter(leadership -> leadership.brokerId() != 1)
-                        .isPresent());
+            .until(() ->
+                cluster
+                    .network
+                    .group(1)
+                    .leadership()
+                    .filter(leadership -> leadership.brokerId() != 1)
+                    .isPresent());
         cluster.submitUntilApplied(1, "others");
 
         CompletableFuture<Void> stopped =

@@ -29,11 +29,10 @@ class LeaderBalancerTest {
 
   private static void awaitLeader(TestCluster cluster, int broker) {
     await()
-        .until(
-            () -> {
-              cluster.submitUntilApplied(1, "entry");
-              return cluster.awaitLeader(1).brokerId() == broker;
-            });
+        .until(() -> {
+          cluster.submitUntilApplied(1, "entry");
+          return cluster.awaitLeader(1).brokerId() == broker;
+        });
   }
 
   @Test

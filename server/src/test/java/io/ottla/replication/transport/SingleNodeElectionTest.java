@@ -84,15 +84,14 @@ class SingleNodeElectionTest {
     Set<Thread> delayedThreads = ConcurrentHashMap.newKeySet();
     try (TestCluster cluster = new TestCluster(directory, 3, 1, settings)) {
       cluster.disk =
-          HookedDisk.before(
-              (_, _) -> {
-                // Ratis starts a thread for each vote request, which fsyncs the votes.
-                Thread thread = Thread.currentThread();
-                if (thread.getName().matches(".*LeaderElection\\d+-\\d+")
-                    && delayedThreads.add(thread)) {
-                  delay(ELECTION_TIMEOUT.multipliedBy(3));
-                }
-              });
+          HookedDisk.before((_, _) -> {
+            // Ratis starts a thread for each vote request, which fsyncs the votes.
+            Thread thread = Thread.currentThread();
+            if (thread.getName().matches(".*LeaderElection\\d+-\\d+")
+                && delayedThreads.add(thread)) {
+              delay(ELECTION_TIMEOUT.multipliedBy(3));
+            }
+          });
 
       cluster.startAll().submitUntilApplied(1, "first");
 

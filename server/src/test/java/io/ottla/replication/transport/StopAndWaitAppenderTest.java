@@ -383,11 +383,10 @@ class StopAndWaitAppenderTest {
     appender.start();
 
     Awaitility.await()
-        .until(
-            () -> {
-              delayedReplies.forEach(DelayedReply::deliver);
-              return !followerLink.laggingRebuilds.isEmpty();
-            });
+        .until(() -> {
+          delayedReplies.forEach(DelayedReply::deliver);
+          return !followerLink.laggingRebuilds.isEmpty();
+        });
     assertThat(matchIndex).hasValue(-1);
   }
 
@@ -464,11 +463,10 @@ class StopAndWaitAppenderTest {
 
     Awaitility.await()
         .alias("seed=" + seed)
-        .until(
-            () -> {
-              delayedReplies.forEach(DelayedReply::deliver);
-              return matchIndex.get() == leader.journal.lastKey();
-            });
+        .until(() -> {
+          delayedReplies.forEach(DelayedReply::deliver);
+          return matchIndex.get() == leader.journal.lastKey();
+        });
     assertThat(follower.journal).as("seed=%d", seed).isEqualTo(leader.journal);
   }
 }

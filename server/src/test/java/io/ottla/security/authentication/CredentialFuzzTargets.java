@@ -152,11 +152,10 @@ public final class CredentialFuzzTargets {
     } catch (ServiceException rejected) {
       return false;
     }
-    principal.ifPresent(
-        accepted ->
-            require(
-                !provider.isAllowedInUrl(accepted) || accepted.permissions().hasOnlyReadGrants(),
-                "a token in a URL can only read"));
+    principal.ifPresent(accepted ->
+        require(
+            !provider.isAllowedInUrl(accepted) || accepted.permissions().hasOnlyReadGrants(),
+            "a token in a URL can only read"));
     return principal.isPresent();
   }
 

@@ -119,14 +119,13 @@ class ConfigurationTest {
     Path file =
         writeFile("prot: 80", "log:", "  level: verbose", "  format: json", "disk_reserve: 5GB");
 
-    assertThatThrownBy(
-            () ->
-                read(
-                    Map.of("OTTLA_HSOT", "::1", "OTTLA_PORT", "80x"),
-                    "--config",
-                    file.toString(),
-                    "--limits-idle-timeout",
-                    "5"))
+    assertThatThrownBy(() ->
+            read(
+                Map.of("OTTLA_HSOT", "::1", "OTTLA_PORT", "80x"),
+                "--config",
+                file.toString(),
+                "--limits-idle-timeout",
+                "5"))
         .hasMessage(
             String.join(
                 "\n",

@@ -188,9 +188,8 @@ class ConsumeTest {
     assertThat(error.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
     assertThat(error.attributes()).contains(new ErrorDetail.Field("cursor"));
     assertThat(
-            errorOf(
-                    () ->
-                        fixture.commitService.commit(new CommitRequest.UpToCursor(consumerId, "?")))
+            errorOf(() ->
+                    fixture.commitService.commit(new CommitRequest.UpToCursor(consumerId, "?")))
                 .attributes())
         .contains(new ErrorDetail.Field("cursor"));
   }
@@ -420,15 +419,14 @@ class ConsumeTest {
                 new ReadLimits(100_000, 16 << 20, Duration.ZERO)));
 
     assertThat(result.records())
-        .anySatisfy(
-            record -> {
-              assertThat(UTF_8.decode(record.key().duplicate()).toString())
-                  .isEqualTo(
-                      "{\"type\":\"offset\",\"group\":\"consumer-%d\",\"topic\":\"%s\",\"topic_id\":\"%s\",\"partition\":0}"
-                          .formatted(
-                              consumerId, topic, cluster().view().topic(topic).orElseThrow().id()));
-              assertThat(ConsumerFixture.text(record)).contains("\"offset\":1,");
-            });
+        .anySatisfy(record -> {
+          assertThat(UTF_8.decode(record.key().duplicate()).toString())
+              .isEqualTo(
+                  "{\"type\":\"offset\",\"group\":\"consumer-%d\",\"topic\":\"%s\",\"topic_id\":\"%s\",\"partition\":0}"
+                      .formatted(
+                          consumerId, topic, cluster().view().topic(topic).orElseThrow().id()));
+          assertThat(ConsumerFixture.text(record)).contains("\"offset\":1,");
+        });
   }
 
   private static ServingCluster cluster() {

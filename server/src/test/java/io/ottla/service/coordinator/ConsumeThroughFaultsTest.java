@@ -80,11 +80,10 @@ class ConsumeThroughFaultsTest {
           ConsumerFixture.runAsync(
               () -> fixture.tryPoll(Poll.forConsumer(consumerId).withLimits(10, LONG_WAIT)));
       await()
-          .until(
-              () ->
-                  TestPolls.isWaiting(
-                      fixture.coordinators.runtimeFor(cluster(fixture), first.group()).polls(),
-                      consumerId));
+          .until(() ->
+              TestPolls.isWaiting(
+                  fixture.coordinators.runtimeFor(cluster(fixture), first.group()).polls(),
+                  consumerId));
 
       new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
       for (int partition = 0; partition < 3; partition++) {
@@ -96,14 +95,13 @@ class ConsumeThroughFaultsTest {
         received.addAll(texts(result));
       }
       await()
-          .until(
-              () -> {
-                if (fixture.tryPoll(fixture.nextPoll(consumerId))
-                    instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
-                  received.addAll(texts(result));
-                }
-                return received.size() >= 3;
-              });
+          .until(() -> {
+            if (fixture.tryPoll(fixture.nextPoll(consumerId))
+                instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
+              received.addAll(texts(result));
+            }
+            return received.size() >= 3;
+          });
       assertThat(received).containsExactlyInAnyOrder("c0", "c1", "c2");
       assertThat(retryUntilOk(() -> fixture.tryCommit(consumerId)).committed()).hasSize(3);
       assertThat(fixture.committedOffset(consumerId, 0)).isEqualTo(3);

@@ -116,12 +116,11 @@ class ConsumerClockTest {
         time.suspendedMs.set(jumpMs);
         await()
             .during(OBSERVATION_PERIOD)
-            .untilAsserted(
-                () ->
-                    assertThat(groups.describe(Optional.empty(), "g"))
-                        .usingRecursiveComparison()
-                        .ignoringFields("members.lastSeenMs")
-                        .isEqualTo(initialDescription));
+            .untilAsserted(() ->
+                assertThat(groups.describe(Optional.empty(), "g"))
+                    .usingRecursiveComparison()
+                    .ignoringFields("members.lastSeenMs")
+                    .isEqualTo(initialDescription));
       }
 
       time.elapsedMs.addAndGet(SESSION_TIMEOUT.toMillis());
@@ -171,10 +170,9 @@ class ConsumerClockTest {
       time.elapsedMs.addAndGet(SESSION_TIMEOUT.toMillis());
 
       await()
-          .until(
-              () ->
-                  groupView.group("g").orElseThrow().members().values().stream()
-                      .noneMatch(Member::active));
+          .until(() ->
+              groupView.group("g").orElseThrow().members().values().stream()
+                  .noneMatch(Member::active));
     }
   }
 

@@ -232,11 +232,9 @@ final class ConsumerFixture implements AutoCloseable {
     var settings =
         new ConsumerSettings(
             List.of(topic), new StartFrom.Earliest(), 45_000, false, Optional.empty());
-    return ServiceResult.of(
-        () ->
-            createService.create(
-                new Consumers.NewConsumer(
-                    Optional.empty(), group, settings, MemberClient.UNKNOWN)));
+    return ServiceResult.of(() ->
+        createService.create(
+            new Consumers.NewConsumer(Optional.empty(), group, settings, MemberClient.UNKNOWN)));
   }
 
   ServiceResult<CommitResult> tryCommit(long consumerId) {

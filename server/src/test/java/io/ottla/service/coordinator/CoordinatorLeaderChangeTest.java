@@ -142,10 +142,8 @@ class CoordinatorLeaderChangeTest {
         };
 
     var error =
-        errorOf(
-            () ->
-                fixture.pollService.poll(
-                    ConsumerFixture.request(longPoll), loseLeaderWhileWaiting));
+        errorOf(() ->
+            fixture.pollService.poll(ConsumerFixture.request(longPoll), loseLeaderWhileWaiting));
 
     assertThat(error.code()).isEqualTo(ErrorCode.NO_LEADER);
     assertThat(texts(fixture.poll(fixture.nextPoll(id)))).containsExactly("c");

@@ -168,13 +168,11 @@ class DisconnectedConsumersTest {
     long id = fixture.poll(groupPoll).consumerId();
     CompletableFuture<Runnable> onDisconnect = new CompletableFuture<>();
     var pendingPoll =
-        ConsumerFixture.runAsync(
-            () ->
-                ServiceResult.of(
-                    () ->
-                        fixture.pollService.poll(
-                            ConsumerFixture.request(Poll.forConsumer(id).withLimits(10, LONG_WAIT)),
-                            onDisconnect::complete)));
+        ConsumerFixture.runAsync(() ->
+            ServiceResult.of(() ->
+                fixture.pollService.poll(
+                    ConsumerFixture.request(Poll.forConsumer(id).withLimits(10, LONG_WAIT)),
+                    onDisconnect::complete)));
     onDisconnect.join().run();
 
     assertThat(error(pendingPoll.join()).detail()).contains("the client has disconnected");
@@ -188,13 +186,11 @@ class DisconnectedConsumersTest {
   void consumerDisconnectedDuringFirstPollLeavesImmediately() throws Exception {
     CompletableFuture<Runnable> onDisconnect = new CompletableFuture<>();
     var pendingPoll =
-        ConsumerFixture.runAsync(
-            () ->
-                ServiceResult.of(
-                    () ->
-                        fixture.pollService.poll(
-                            ConsumerFixture.request(groupPoll.withLimits(10, LONG_WAIT)),
-                            onDisconnect::complete)));
+        ConsumerFixture.runAsync(() ->
+            ServiceResult.of(() ->
+                fixture.pollService.poll(
+                    ConsumerFixture.request(groupPoll.withLimits(10, LONG_WAIT)),
+                    onDisconnect::complete)));
     onDisconnect.join().run();
     error(pendingPoll.join());
 
@@ -215,11 +211,10 @@ class DisconnectedConsumersTest {
 
     await().until(() -> !usedGroups().contains("consumer-" + consumerId));
     assertThat(fixture.describeGroups.list(Optional.empty(), GroupFilter.IN_USE))
-        .anySatisfy(
-            group -> {
-              assertThat(group.group()).isEqualTo(groupPoll.group().orElseThrow());
-              assertThat(group.members()).isZero();
-            });
+        .anySatisfy(group -> {
+          assertThat(group.group()).isEqualTo(groupPoll.group().orElseThrow());
+          assertThat(group.members()).isZero();
+        });
     assertThat(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL))
         .anyMatch(group -> group.group().equals("consumer-" + consumerId));
   }

@@ -159,10 +159,9 @@ class RecoveredMetadataTest {
       assertThat(topic(fixture, quarantinedName).groupOfPartition()).containsExactly(2, 3, 1, 2);
       await()
           // Retry, because leadership moves back to the preferred brokers after startup.
-          .untilAsserted(
-              () ->
-                  assertThat(texts(fixture.poll(Poll.subscribe(quarantinedName))))
-                      .containsExactly("read", "unread"));
+          .untilAsserted(() ->
+              assertThat(texts(fixture.poll(Poll.subscribe(quarantinedName))))
+                  .containsExactly("read", "unread"));
       var coordinatorGroup = cluster(fixture).dataGroup(GroupCoordinators.dataGroupOf("g", 3));
       var groups = TestDeployment.awaitLeaderReplica(coordinatorGroup).groups();
       assertThat(groups.group("g").orElseThrow().offsets()).isNotEmpty();
@@ -284,13 +283,12 @@ class RecoveredMetadataTest {
     value(recover(disk, dataDir));
     FaultInjectingDisk failingDisk = new FaultInjectingDisk();
     AtomicInteger attempts = new AtomicInteger();
-    failingDisk.setFault(
-        (operation, path) -> {
-          if (MUTATING_OPERATIONS.contains(operation) && path.toString().contains("/cluster.")) {
-            attempts.addAndGet(Thread.currentThread().getName().startsWith("recovery") ? 1 : 0);
-            throw new IOException("simulated full disk");
-          }
-        });
+    failingDisk.setFault((operation, path) -> {
+      if (MUTATING_OPERATIONS.contains(operation) && path.toString().contains("/cluster.")) {
+        attempts.addAndGet(Thread.currentThread().getName().startsWith("recovery") ? 1 : 0);
+        throw new IOException("simulated full disk");
+      }
+    });
 
     try (ConsumerFixture fixture =
         ConsumerFixture.wrap(TestDeployment.open(TestDeployment.config(failingDisk, dataDir)))) {
@@ -393,12 +391,11 @@ class RecoveredMetadataTest {
   private boolean recoverWithFailureAt(int step) {
     FaultInjectingDisk failingDisk = new FaultInjectingDisk();
     AtomicInteger steps = new AtomicInteger();
-    failingDisk.setFault(
-        (operation, _) -> {
-          if (MUTATING_OPERATIONS.contains(operation) && steps.incrementAndGet() >= step) {
-            throw new IOException("simulated power failure");
-          }
-        });
+    failingDisk.setFault((operation, _) -> {
+      if (MUTATING_OPERATIONS.contains(operation) && steps.incrementAndGet() >= step) {
+        throw new IOException("simulated power failure");
+      }
+    });
     try {
       value(recover(failingDisk, dataDir));
     } catch (IOException e) {

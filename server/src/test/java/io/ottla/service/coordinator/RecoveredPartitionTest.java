@@ -160,11 +160,10 @@ class RecoveredPartitionTest {
           () ->
               group
                   .localLeader()
-                  .map(
-                      leader ->
-                          leader.transactions().openTransactions().all().stream()
-                              .map(transaction -> transaction.producer().producerId())
-                              .toList());
+                  .map(leader ->
+                      leader.transactions().openTransactions().all().stream()
+                          .map(transaction -> transaction.producer().producerId())
+                          .toList());
       await().until(openProducerIds, Optional.of(List.of(1L, 2L))::equals);
       coordinators.start();
       await()

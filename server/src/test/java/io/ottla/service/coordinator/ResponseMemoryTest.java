@@ -54,11 +54,10 @@ class ResponseMemoryTest {
   }
 
   private ServiceResult<FetchResult> fetch(long offset, ReadLimits limits) {
-    return ServiceResult.of(
-        () ->
-            fixture.fetchService.fetch(
-                TestFetchRequests.of(
-                    Optional.empty(), "t", 0, Optional.of(offset), Optional.empty(), limits)));
+    return ServiceResult.of(() ->
+        fixture.fetchService.fetch(
+            TestFetchRequests.of(
+                Optional.empty(), "t", 0, Optional.of(offset), Optional.empty(), limits)));
   }
 
   private ServiceResult<PollResult> poll(Poll poll, ReadLimits limits) {

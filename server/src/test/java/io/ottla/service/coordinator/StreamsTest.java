@@ -217,11 +217,10 @@ class StreamsTest {
       assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
 
       await()
-          .until(
-              () -> {
-                stream.next(SHORT_WAIT);
-                return fixture.committedOffset(id, 0) == 2;
-              });
+          .until(() -> {
+            stream.next(SHORT_WAIT);
+            return fixture.committedOffset(id, 0) == 2;
+          });
       fixture.publish(topic, 0, "c");
       assertThat(read(stream, 1)).containsExactly("c");
       assertThat(fixture.committedOffset(id, 0)).isEqualTo(2);

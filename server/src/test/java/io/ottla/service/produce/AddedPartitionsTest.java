@@ -36,9 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 class AddedPartitionsTest {
   private static final List<NumberedEvent> EVENTS =
       IntStream.range(0, 20)
-          .mapToObj(
-              n ->
-                  new NumberedEvent(n, new Event(null, null, null, List.of(), 1).withId("id-" + n)))
+          .mapToObj(n ->
+              new NumberedEvent(n, new Event(null, null, null, List.of(), 1).withId("id-" + n)))
           .toList();
 
   @Test

@@ -71,13 +71,11 @@ class AppendBatchesTest {
           () -> cluster.maintenance().producerExpiry().sweep(),
           () ->
               cluster.dataGroups().stream()
-                  .allMatch(
-                      group ->
-                          StateUsages.of(
-                                      group.localLeader().orElseThrow(),
-                                      StateKind.KAFKA_PRODUCER_STATE)
-                                  .used()
-                              == 0));
+                  .allMatch(group ->
+                      StateUsages.of(
+                                  group.localLeader().orElseThrow(), StateKind.KAFKA_PRODUCER_STATE)
+                              .used()
+                          == 0));
       assertThat(reason(append(deployment, 0, 2, "c"))).isEqualTo(Reason.PRODUCER_EXPIRED);
       assertThat(append(deployment, 1, 0, "c")).isEqualTo(new Appended(2));
     }

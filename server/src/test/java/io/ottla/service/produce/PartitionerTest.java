@@ -43,13 +43,12 @@ class PartitionerTest {
     CountDownLatch done = new CountDownLatch(threads);
     for (int t = 0; t < threads; t++) {
       Thread.ofVirtual()
-          .start(
-              () -> {
-                for (int i = 0; i < 1003; i++) {
-                  counts.incrementAndGet(partitioner.partition(TOPIC, null, partitions));
-                }
-                done.countDown();
-              });
+          .start(() -> {
+            for (int i = 0; i < 1003; i++) {
+              counts.incrementAndGet(partitioner.partition(TOPIC, null, partitions));
+            }
+            done.countDown();
+          });
     }
     done.await();
 

@@ -241,14 +241,13 @@ class ProduceStreamTest {
   @Test
   void rejectsUnknownProducerBeforeReadingBody() {
     ServiceError error =
-        errorOf(
-            () ->
-                service.openStream(
-                    new StreamRequest(
-                        Optional.empty(),
-                        "liked",
-                        HangTimeout.DURATION,
-                        Optional.of(new ProducerSequence(producerId + 1, 0)))));
+        errorOf(() ->
+            service.openStream(
+                new StreamRequest(
+                    Optional.empty(),
+                    "liked",
+                    HangTimeout.DURATION,
+                    Optional.of(new ProducerSequence(producerId + 1, 0)))));
 
     assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
     assertThat(error.mayBeAppended()).contains(false);
@@ -298,23 +297,20 @@ class ProduceStreamTest {
 
     stream.validate(event("x", 1));
     assertThat(
-            errorOf(
-                    () ->
-                        stream.validate(
-                            new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)))
+            errorOf(() ->
+                    stream.validate(new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)))
                 .code())
         .isEqualTo(ErrorCode.RECORD_TOO_LARGE);
     assertThat(errorOf(() -> stream.validate(new Event(4, null, null, List.of(), 1))).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
     assertThat(
-            errorOf(
-                    () ->
-                        service.openStream(
-                            new StreamRequest(
-                                Optional.empty(),
-                                "__consumer_offsets",
-                                HangTimeout.DURATION,
-                                Optional.empty())))
+            errorOf(() ->
+                    service.openStream(
+                        new StreamRequest(
+                            Optional.empty(),
+                            "__consumer_offsets",
+                            HangTimeout.DURATION,
+                            Optional.empty())))
                 .code())
         .isEqualTo(ErrorCode.INTERNAL_TOPIC);
   }

@@ -159,11 +159,10 @@ class ValueValidatorTest {
     WeakReference<ParsedSchema> parsed = TestSchemas.evict(localView.schemas(), 2);
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return parsed.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return parsed.refersTo(null);
+        });
     assertThat(prepare(event("\"A\"")).toOptional()).isPresent();
   }
 

@@ -46,12 +46,11 @@ class HeldPartsTest {
     Supplier<ServiceError> read = () -> Rejections.errorOf(() -> HeldParts.call(() -> true));
     var task = new FutureTask<>(() -> ownerWithOnePermit.call(read::get));
 
-    whileHoldingPermit(
-        () -> {
-          Thread thread = startAndAwaitWaiting(task);
-          thread.interrupt();
-          Awaitility.await().until(task::isDone);
-        });
+    whileHoldingPermit(() -> {
+      Thread thread = startAndAwaitWaiting(task);
+      thread.interrupt();
+      Awaitility.await().until(task::isDone);
+    });
 
     assertThat(task.get().code()).isEqualTo(ErrorCode.OVERLOADED);
   }
@@ -59,14 +58,13 @@ class HeldPartsTest {
   private void assertWaitsForPermit(Supplier<Object> request) throws Exception {
     var task = new FutureTask<>(() -> ownerWithOnePermit.call(request::get));
 
-    whileHoldingPermit(
-        () -> {
-          startAndAwaitWaiting(task);
-          assertThat(Claimant.UNRESTRICTED.call(request::get))
-              .as("another owner's request")
-              .isNotNull();
-          assertThat(task.isDone()).isFalse();
-        });
+    whileHoldingPermit(() -> {
+      startAndAwaitWaiting(task);
+      assertThat(Claimant.UNRESTRICTED.call(request::get))
+          .as("another owner's request")
+          .isNotNull();
+      assertThat(task.isDone()).isFalse();
+    });
 
     assertThat(task.get()).isNotNull();
   }
@@ -83,10 +81,9 @@ class HeldPartsTest {
   private static Thread startAndAwaitWaiting(Runnable task) {
     Thread thread = Thread.startVirtualThread(task);
     Awaitility.await()
-        .until(
-            () ->
-                Arrays.stream(thread.getStackTrace())
-                    .anyMatch(frame -> frame.getClassName().equals(HeldParts.class.getName())));
+        .until(() ->
+            Arrays.stream(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(HeldParts.class.getName())));
     return thread;
   }
 }

@@ -181,10 +181,8 @@ class ScheduleModelTest {
   private Optional<Prepared> prepare() {
     long fromMs = watermarkMs();
     return ScheduleTimes.due(schedule, fromMs, nowMs)
-        .map(
-            due ->
-                new Prepared(
-                    progress.epoch(), new Advance(schedule.id(), fromMs, due.timeMs()), due));
+        .map(due ->
+            new Prepared(progress.epoch(), new Advance(schedule.id(), fromMs, due.timeMs()), due));
   }
 
   private boolean commit(Prepared prepared) {

@@ -60,13 +60,12 @@ class RepeatedTransactionTest {
       }
       assertThat(isBlockedByKey).containsValues(true, false);
 
-      isBlockedByKey.forEach(
-          (key, isBlocked) -> {
-            CommittedTransaction retry =
-                publish(service, key, isBlocked ? Duration.ZERO : HangTimeout.DURATION);
-            assertThat(retry.isDuplicate()).isTrue();
-            assertThat(retry.isReadable()).as(key).isNotEqualTo(isBlocked);
-          });
+      isBlockedByKey.forEach((key, isBlocked) -> {
+        CommittedTransaction retry =
+            publish(service, key, isBlocked ? Duration.ZERO : HangTimeout.DURATION);
+        assertThat(retry.isDuplicate()).isTrue();
+        assertThat(retry.isReadable()).as(key).isNotEqualTo(isBlocked);
+      });
 
       Topic topic = cluster.view().topic("t").orElseThrow();
       cluster.submit(new AlterTopic(topic.id(), topic.config(), 5), HangTimeout.DURATION);

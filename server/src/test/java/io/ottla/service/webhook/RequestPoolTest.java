@@ -58,11 +58,10 @@ class RequestPoolTest {
     assertThat(OTHER.call(() -> pool.acquire(10, false))).hasSize(10);
 
     await()
-        .until(
-            () -> {
-              Stream.generate(held::poll).takeWhile(Objects::nonNull).forEach(Permit::close);
-              return pool.waitingWebhooks() == 0;
-            });
+        .until(() -> {
+          Stream.generate(held::poll).takeWhile(Objects::nonNull).forEach(Permit::close);
+          return pool.waitingWebhooks() == 0;
+        });
   }
 
   @Test

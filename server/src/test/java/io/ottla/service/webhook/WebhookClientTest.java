@@ -216,9 +216,8 @@ class WebhookClientTest {
     try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
       String url = "http://shop.example:" + server.getLocalPort();
       var attempt =
-          new FutureTask<>(
-              () ->
-                  post(new WebhookClient(LOOPBACK_POLICY, InstantSource.system()), url, bodyBytes));
+          new FutureTask<>(() ->
+              post(new WebhookClient(LOOPBACK_POLICY, InstantSource.system()), url, bodyBytes));
       Thread.startVirtualThread(attempt);
 
       try (Socket socket = server.accept()) {
@@ -285,11 +284,10 @@ class WebhookClientTest {
     var lookupThread = new CompletableFuture<Thread>();
     var released = new CompletableFuture<InetAddress[]>();
     var resolver =
-        new PlatformThreadResolver(
-            _ ->
-                lookupThread.complete(Thread.currentThread())
-                    ? released.join()
-                    : new InetAddress[] {LOOPBACK});
+        new PlatformThreadResolver(_ ->
+            lookupThread.complete(Thread.currentThread())
+                ? released.join()
+                : new InetAddress[] {LOOPBACK});
 
     Thread.startVirtualThread(new FutureTask<>(() -> resolver.resolve("hangs")));
 
@@ -309,18 +307,17 @@ class WebhookClientTest {
   }
 
   private static void serveResponse(ServerSocket server, String response) {
-    Thread.startVirtualThread(
-        () -> {
-          while (!server.isClosed()) {
-            try (Socket socket = server.accept()) {
-              socket.getOutputStream().write(response.getBytes(UTF_8));
-              socket.shutdownOutput();
-              socket.getInputStream().readAllBytes();
-            } catch (IOException e) {
-              // The client disconnected, or the test closed the server socket.
-            }
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      while (!server.isClosed()) {
+        try (Socket socket = server.accept()) {
+          socket.getOutputStream().write(response.getBytes(UTF_8));
+          socket.shutdownOutput();
+          socket.getInputStream().readAllBytes();
+        } catch (IOException e) {
+          // The client disconnected, or the test closed the server socket.
+        }
+      }
+    });
   }
 
   private static DeliveryAttempt post(WebhookClient client, String url, int bodyBytes) {

@@ -90,14 +90,13 @@ final class DataGroupModel {
           .keySet()
           .forEach(
               s -> numbers.computeIfAbsent(s.producerId(), _ -> new TreeSet<>()).add(s.number()));
-      numbers.forEach(
-          (producerId, producerSequences) -> {
-            while (producerSequences.size() > retainCount) {
-              long lowest = producerSequences.pollFirst();
-              sequences.remove(new Sequence(producerId, lowest));
-              maxEvictedSequences.put(producerId, lowest);
-            }
-          });
+      numbers.forEach((producerId, producerSequences) -> {
+        while (producerSequences.size() > retainCount) {
+          long lowest = producerSequences.pollFirst();
+          sequences.remove(new Sequence(producerId, lowest));
+          maxEvictedSequences.put(producerId, lowest);
+        }
+      });
     }
 
     PartitionState(String topicName, PartitionConfig config) {

@@ -283,13 +283,10 @@ class DataGroupStateMachineTest {
     Files.write(file, bytes);
     RetainedOffsets retainAll = new RetainedOffsets.Builder(0).build();
 
-    assertThatThrownBy(
-            () ->
-                apply(
-                    new Compact(
-                        TOPIC_ID,
-                        0,
-                        new Compaction(0, activeBaseOffset, Compression.NONE, retainAll))))
+    assertThatThrownBy(() ->
+            apply(
+                new Compact(
+                    TOPIC_ID, 0, new Compaction(0, activeBaseOffset, Compression.NONE, retainAll))))
         .isInstanceOf(LostReplicaException.class)
         .hasMessageContaining(file.getParent().getFileName() + "/" + file.getFileName());
   }

@@ -169,10 +169,9 @@ class DataGroupTransactionsTest {
                       ? endTxn
                       : new InitProducer(Owner.ANONYMOUS, Optional.empty(), 1000)))
           .isEqualTo(TransactionResult.DONE);
-      network.add(
-          () ->
-              assertThat(applyStep(endTxn))
-                  .isIn(TransactionResult.DUPLICATE, TransactionResult.FENCED));
+      network.add(() ->
+          assertThat(applyStep(endTxn))
+              .isIn(TransactionResult.DUPLICATE, TransactionResult.FENCED));
       committed.addAll(commit ? written : List.of());
       written.clear();
       sequences.clear();
@@ -316,12 +315,11 @@ class DataGroupTransactionsTest {
     group.apply(TrimPlanner.nextStep(leader, id, endOffset));
 
     var rules = new QueueCommand.QueueRules(1000, RetryPolicy.DEFAULT, false, 0);
-    expected.forEach(
-        (key, count) ->
-            assertThat(leader.queryQueue(key, rules, ClockReading.of(nowMs), QueueView::counts))
-                .contains(
-                    new QueueCounts(
-                        0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, 0, Optional.empty(), 0, 0, 0)));
+    expected.forEach((key, count) ->
+        assertThat(leader.queryQueue(key, rules, ClockReading.of(nowMs), QueueView::counts))
+            .contains(
+                new QueueCounts(
+                    0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, 0, Optional.empty(), 0, 0, 0)));
   }
 
   private QueueKey openQueueAt(long offset) throws IOException {
@@ -398,11 +396,9 @@ class DataGroupTransactionsTest {
     TransactionTable table = tableWithOpenTransaction(lastEpoch);
     assertThat(
             Stream.of(OptionalLong.empty(), OptionalLong.of(8), OptionalLong.of(9))
-                .map(
-                    nextProducerId ->
-                        table.apply(
-                            new ApplyStep("t", new EndTxn(lastEpoch, true, true), nextProducerId),
-                            1)))
+                .map(nextProducerId ->
+                    table.apply(
+                        new ApplyStep("t", new EndTxn(lastEpoch, true, true), nextProducerId), 1)))
         .containsExactly(
             TransactionResult.NEEDS_PRODUCER_ID,
             TransactionResult.DONE,
@@ -414,23 +410,22 @@ class DataGroupTransactionsTest {
       throws IOException {
     List<TransactionPart> parts = new ArrayList<>();
     new TreeMap<>(partitionByGroup)
-        .forEach(
-            (group, partition) -> {
-              String value = "p" + valueCount++;
-              committed.add(value);
-              parts.add(
-                  new TransactionPart(
-                      Owner.ANONYMOUS,
-                      group,
-                      3,
-                      DataEntryCodec.encode(
-                          List.of(
-                              new DataCommand.Append(
-                                  TOPIC,
-                                  partition,
-                                  KafkaBatches.batch(-1, -1, -1, value),
-                                  Optional.empty())))));
-            });
+        .forEach((group, partition) -> {
+          String value = "p" + valueCount++;
+          committed.add(value);
+          parts.add(
+              new TransactionPart(
+                  Owner.ANONYMOUS,
+                  group,
+                  3,
+                  DataEntryCodec.encode(
+                      List.of(
+                          new DataCommand.Append(
+                              TOPIC,
+                              partition,
+                              KafkaBatches.batch(-1, -1, -1, value),
+                              Optional.empty())))));
+        });
     var commit =
         new CommitTransaction(
             Optional.of(
@@ -457,16 +452,14 @@ class DataGroupTransactionsTest {
               coordinator,
               outbox(coordinator)
                   .pendingFor(group, PartSequence.NONE, delayed ? random.nextInt(2000) : 1 << 20));
-      network.add(
-          () -> {
-            if (groups.get(group).applyTransaction(applyParts).equals(CommandResult.DONE)
-                && !delayed) {
-              groups
-                  .get(coordinator)
-                  .applyTransaction(
-                      new AcknowledgeParts(group, applyParts.parts().getLast().sequence()));
-            }
-          });
+      network.add(() -> {
+        if (groups.get(group).applyTransaction(applyParts).equals(CommandResult.DONE) && !delayed) {
+          groups
+              .get(coordinator)
+              .applyTransaction(
+                  new AcknowledgeParts(group, applyParts.parts().getLast().sequence()));
+        }
+      });
       if (!delayed) {
         network.getLast().deliver();
       }

@@ -148,21 +148,18 @@ class UnknownDirectoriesTest {
     PartitionDirectories directories = directories();
     PartitionMetadata metadata = new PartitionMetadata(NEW_ID, "liked", 0, 2, 1);
 
-    assertThatThrownBy(
-            () ->
-                directories.quarantineUnowned(
-                    moved -> {
-                      throw new IOException("simulated full disk");
-                    }))
+    assertThatThrownBy(() ->
+            directories.quarantineUnowned(moved -> {
+              throw new IOException("simulated full disk");
+            }))
         .hasMessage("simulated full disk");
 
     assertThat(directories.reserveName(metadata)).isEqualTo("liked-0." + NEW_ID);
     List<Path> moved = new ArrayList<>();
-    directories.quarantineUnowned(
-        paths -> {
-          moved.addAll(paths);
-          disk.deleteTree(PLAIN_DIR);
-        });
+    directories.quarantineUnowned(paths -> {
+      moved.addAll(paths);
+      disk.deleteTree(PLAIN_DIR);
+    });
     assertThat(moved).containsExactly(Path.of("topics/liked-0"));
     assertThat(directories.reserveName(metadata)).isEqualTo("liked-0");
   }

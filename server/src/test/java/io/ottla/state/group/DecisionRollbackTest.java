@@ -244,15 +244,12 @@ class DecisionRollbackTest {
                 pollRequest("g", "1", "one"), context, context, context.nowMs));
     PollPlan plan = ((Decision.Granted<PollPlan>) decision.outcome()).value();
 
-    assertThatThrownBy(
-            () ->
-                context.coordinator.initializePositions(
-                    plan, Map.of(partition, 0L), context, context.nowMs))
+    assertThatThrownBy(() ->
+            context.coordinator.initializePositions(
+                plan, Map.of(partition, 0L), context, context.nowMs))
         .isInstanceOf(IllegalStateException.class);
-    assertThatThrownBy(
-            () ->
-                context.coordinator.completePoll(
-                    plan, Map.of(partition, 9L), context, context.nowMs))
+    assertThatThrownBy(() ->
+            context.coordinator.completePoll(plan, Map.of(partition, 9L), context, context.nowMs))
         .isInstanceOf(IllegalStateException.class);
     context.apply();
     context.deliver(plan, 9);

@@ -120,9 +120,8 @@ class GroupFormatsTest {
         .forEach(member -> records.add(new GroupRecord.MemberSet(group.name(), member)));
     group
         .offsets()
-        .forEach(
-            (partition, offset) ->
-                records.add(new GroupRecord.OffsetSet(group.name(), partition, offset)));
+        .forEach((partition, offset) ->
+            records.add(new GroupRecord.OffsetSet(group.name(), partition, offset)));
     StringBuilder lines = new StringBuilder();
     for (GroupRecord record : records) {
       lines.append(UTF_8.decode(GroupRecordJson.key(record))).append("\n  ");

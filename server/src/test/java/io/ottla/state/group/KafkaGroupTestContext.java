@@ -201,9 +201,8 @@ final class KafkaGroupTestContext implements ExistingTopics {
           .add(new NamedTopicPartition("t", i));
     }
     Map<String, Assignment> assignments = new TreeMap<>();
-    partitionsByMember.forEach(
-        (id, assigned) ->
-            assignments.put(id, new Assignment(bytes(encodeAssignment(assigned)), assigned)));
+    partitionsByMember.forEach((id, assigned) ->
+        assignments.put(id, new Assignment(bytes(encodeAssignment(assigned)), assigned)));
     return new Sync(
         GROUP,
         new RequestingMember(joinResult.memberId(), instanceId),

@@ -48,11 +48,10 @@ final class PositionModel {
    */
   Optional<PollPlan> plan(String memberKey) {
     return Optional.ofNullable(plans.get(memberKey))
-        .filter(
-            plan ->
-                pending.stream()
-                    .flatMap(response -> response.plan().stream())
-                    .noneMatch(other -> other.pollId() == plan.pollId()));
+        .filter(plan ->
+            pending.stream()
+                .flatMap(response -> response.plan().stream())
+                .noneMatch(other -> other.pollId() == plan.pollId()));
   }
 
   /** Records a decision that sets the member's positions and optionally returns a plan. */
@@ -106,13 +105,12 @@ final class PositionModel {
     Map<TopicPartition, Session.Position> positions = new HashMap<>();
     cursor
         .positions()
-        .forEach(
-            (p, position) -> {
-              if (member.isPresent() && member.get().owns(p, position.epoch())) {
-                positions.put(
-                    p, new Session.Position(position.epoch(), position.nextOffset(), -1, false));
-              }
-            });
+        .forEach((p, position) -> {
+          if (member.isPresent() && member.get().owns(p, position.epoch())) {
+            positions.put(
+                p, new Session.Position(position.epoch(), position.nextOffset(), -1, false));
+          }
+        });
     return positions;
   }
 
@@ -120,10 +118,9 @@ final class PositionModel {
   static Map<TopicPartition, Session.Position> toPositions(
       Membership membership, Map<TopicPartition, Long> offsets) {
     Map<TopicPartition, Session.Position> positions = new HashMap<>();
-    offsets.forEach(
-        (p, offset) ->
-            positions.put(
-                p, new Session.Position(membership.assigned().get(p).epoch(), offset, -1, false)));
+    offsets.forEach((p, offset) ->
+        positions.put(
+            p, new Session.Position(membership.assigned().get(p).epoch(), offset, -1, false)));
     return positions;
   }
 

@@ -343,9 +343,8 @@ class RandomClassicGroupsTest {
           ticket = Optional.empty();
           isStable = true;
           partitions = KafkaGroupTestContext.decodeAssignment(synced.assignment());
-          partitions.forEach(
-              partition ->
-                  simulation.recordOwner(instanceId.orElse(memberId), generation, partition));
+          partitions.forEach(partition ->
+              simulation.recordOwner(instanceId.orElse(memberId), generation, partition));
         }
         case KafkaGroupReply.Rejected<?>(KafkaGroupError error) -> handleError(error);
         default -> reset();

@@ -246,11 +246,10 @@ class RandomConsumerGroupsTest {
           result
               .assigned()
               .filter(assigned -> !assigned.equals(lastTarget))
-              .ifPresent(
-                  assigned -> {
-                    lastTarget = assigned;
-                    target = Optional.of(assigned);
-                  });
+              .ifPresent(assigned -> {
+                lastTarget = assigned;
+                target = Optional.of(assigned);
+              });
         }
         case KafkaGroupReply.Rejected<ConsumerHeartbeatResult>(KafkaGroupError error) -> {
           if (error == KafkaGroupError.FULL_HEARTBEAT_REQUIRED) {
@@ -306,9 +305,8 @@ class RandomConsumerGroupsTest {
         }
       }
       owned = new TreeSet<>(assignment);
-      untracked.removeIf(
-          partition ->
-              !assignment.contains(partition) && !target.orElse(assignment).contains(partition));
+      untracked.removeIf(partition ->
+          !assignment.contains(partition) && !target.orElse(assignment).contains(partition));
       simulation.trace(name + " owns " + format(owned));
       if (!owned.isEmpty()) {
         commit();

@@ -85,10 +85,9 @@ class RandomGroupsTest {
           proposeAndVerify(() -> context.tick());
         }
         case 15 ->
-            proposeAndVerify(
-                () ->
-                    context.coordinator.heartbeat(
-                        new GroupRequest.Heartbeat(group, member), context, context.nowMs));
+            proposeAndVerify(() ->
+                context.coordinator.heartbeat(
+                    new GroupRequest.Heartbeat(group, member), context, context.nowMs));
         case 16 -> changeTopics();
         case 17 -> {
           positionModel.onApplied(context.apply(random.nextInt(context.pendingCount() + 1)));
@@ -166,10 +165,9 @@ class RandomGroupsTest {
       if (ownership != null && seekers.contains(group + member)) {
         context
             .position(group, partition)
-            .ifPresent(
-                offset ->
-                    positions.putIfAbsent(
-                        partition, new Session.Position(ownership.epoch(), offset, -1, false)));
+            .ifPresent(offset ->
+                positions.putIfAbsent(
+                    partition, new Session.Position(ownership.epoch(), offset, -1, false)));
       }
     }
 
@@ -180,15 +178,14 @@ class RandomGroupsTest {
     private void assertContinuesFrom(
         Map<TopicPartition, Session.Position> positions, PollPlan plan) {
       PositionModel.positions(plan)
-          .forEach(
-              (partition, actual) -> {
-                Session.Position previous = positions.get(partition);
-                long expected =
-                    previous != null && previous.epoch() == actual.epoch()
-                        ? previous.nextOffset()
-                        : group(plan.group()).offset(partition).orElseThrow().offset();
-                assertThat(actual.nextOffset()).as("position of %s", partition).isEqualTo(expected);
-              });
+          .forEach((partition, actual) -> {
+            Session.Position previous = positions.get(partition);
+            long expected =
+                previous != null && previous.epoch() == actual.epoch()
+                    ? previous.nextOffset()
+                    : group(plan.group()).offset(partition).orElseThrow().offset();
+            assertThat(actual.nextOffset()).as("position of %s", partition).isEqualTo(expected);
+          });
     }
 
     private void resolveStartOffsets(String memberKey, PollPlan plan) {
@@ -200,16 +197,15 @@ class RandomGroupsTest {
               () -> context.coordinator.initializePositions(plan, starts, context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted<PollPlan>(PollPlan started)) {
         var positions = positionModel.positionsOf(memberKey);
-        starts.forEach(
-            (p, offset) -> {
-              int epoch = plan.membership().assigned().get(p).epoch();
-              if (before.offset(p).isEmpty()
-                  && before.member(plan.memberId()).orElseThrow().owns(p, epoch)) {
-                positions.put(
-                    // This includes partitions that are now being revoked.
-                    p, new Session.Position(epoch, offset, -1, false));
-              }
-            });
+        starts.forEach((p, offset) -> {
+          int epoch = plan.membership().assigned().get(p).epoch();
+          if (before.offset(p).isEmpty()
+              && before.member(plan.memberId()).orElseThrow().owns(p, epoch)) {
+            positions.put(
+                // This includes partitions that are now being revoked.
+                p, new Session.Position(epoch, offset, -1, false));
+          }
+        });
         assertContinuesFrom(positions, started);
         positions.putAll(PositionModel.positions(started));
         positionModel.onDecision(memberKey, positions, decision, Optional.of(started));
@@ -251,10 +247,9 @@ class RandomGroupsTest {
     }
 
     private void commitPosition(String group, String member) {
-      proposeAndVerify(
-          () ->
-              context.coordinator.commit(
-                  new GroupRequest.CommitPosition(group, member), context, context, context.nowMs));
+      proposeAndVerify(() ->
+          context.coordinator.commit(
+              new GroupRequest.CommitPosition(group, member), context, context, context.nowMs));
     }
 
     private void commitCursor(String group, String member) {
@@ -265,23 +260,21 @@ class RandomGroupsTest {
       Cursor cursor = receivedCursors.get(random.nextInt(receivedCursors.size()));
       Group before = group(group);
       var decision =
-          proposeAndVerify(
-              () ->
-                  context.coordinator.commit(
-                      new GroupRequest.CommitCursor(group, member, cursor),
-                      context,
-                      context,
-                      context.nowMs));
+          proposeAndVerify(() ->
+              context.coordinator.commit(
+                  new GroupRequest.CommitCursor(group, member, cursor),
+                  context,
+                  context,
+                  context.nowMs));
       if (decision.outcome() instanceof Decision.Granted) {
         cursor
             .positions()
-            .forEach(
-                (p, position) ->
-                    assertThat(
-                            context.findById(p.topicId()).isEmpty()
-                                || before.member(member).orElseThrow().owns(p, position.epoch()))
-                        .as("%s owns committed partition %s", member, p)
-                        .isTrue());
+            .forEach((p, position) ->
+                assertThat(
+                        context.findById(p.topicId()).isEmpty()
+                            || before.member(member).orElseThrow().owns(p, position.epoch()))
+                    .as("%s owns committed partition %s", member, p)
+                    .isTrue());
       }
     }
 
@@ -302,18 +295,16 @@ class RandomGroupsTest {
     private void seek(String group, String member) {
       var offsets = new TreeMap<>(Map.of(context.partition("a", 0), (long) random.nextInt(500)));
       var decision =
-          proposeAndVerify(
-              () ->
-                  context.coordinator.seek(
-                      new GroupRequest.Seek(group, member, offsets), context, context.nowMs));
+          proposeAndVerify(() ->
+              context.coordinator.seek(
+                  new GroupRequest.Seek(group, member, offsets), context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted) {
         var positions = positionModel.positionsOf(group + member);
         seekers.add(group + member);
         Member seeker = group(group).member(member).orElseThrow();
-        offsets.forEach(
-            (p, offset) ->
-                positions.put(
-                    p, new Session.Position(seeker.owned().get(p).epoch(), offset, -1, false)));
+        offsets.forEach((p, offset) ->
+            positions.put(
+                p, new Session.Position(seeker.owned().get(p).epoch(), offset, -1, false)));
         positionModel.onDecision(group + member, positions, decision, Optional.empty());
       }
     }
@@ -343,9 +334,8 @@ class RandomGroupsTest {
         before
             .members()
             .keySet()
-            .forEach(
-                member ->
-                    positionModel.onDecision(group + member, Map.of(), decision, Optional.empty()));
+            .forEach(member ->
+                positionModel.onDecision(group + member, Map.of(), decision, Optional.empty()));
       }
     }
 
@@ -372,18 +362,16 @@ class RandomGroupsTest {
         checkOwners(intermediate.get(record.group()));
       }
       Map<String, Group> after = groups();
-      before.forEach(
-          (name, group) ->
-              group
-                  .offsets()
-                  .forEach(
-                      (partition, old) -> {
-                        if (context.findById(partition.topicId()).isPresent()) {
-                          assertThat(after.get(name).offset(partition).orElseThrow().offset())
-                              .as("committed offset of %s in %s", name, partition)
-                              .isGreaterThanOrEqualTo(old.offset());
-                        }
-                      }));
+      before.forEach((name, group) ->
+          group
+              .offsets()
+              .forEach((partition, old) -> {
+                if (context.findById(partition.topicId()).isPresent()) {
+                  assertThat(after.get(name).offset(partition).orElseThrow().offset())
+                      .as("committed offset of %s in %s", name, partition)
+                      .isGreaterThanOrEqualTo(old.offset());
+                }
+              }));
       return decision;
     }
 
@@ -405,11 +393,10 @@ class RandomGroupsTest {
       for (Member member : group.members().values()) {
         member
             .owned()
-            .forEach(
-                (partition, ownership) -> {
-                  assertThat(owned.add(partition)).as("%s has a single owner", partition).isTrue();
-                  assertThat(ownership.epoch()).isLessThanOrEqualTo(group.generation());
-                });
+            .forEach((partition, ownership) -> {
+              assertThat(owned.add(partition)).as("%s has a single owner", partition).isTrue();
+              assertThat(ownership.epoch()).isLessThanOrEqualTo(group.generation());
+            });
       }
     }
 

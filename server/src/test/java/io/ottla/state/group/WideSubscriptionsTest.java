@@ -90,10 +90,9 @@ class WideSubscriptionsTest {
     assertThat(group.phase()).isEqualTo(ClassicDescription.Phase.STABLE);
     assertThat(group.members())
         .hasSize(MEMBERS)
-        .allSatisfy(
-            member ->
-                assertThat(ByteBuffer.wrap(member.metadata().toBytes()))
-                    .isEqualTo(subscription(Integer.parseInt(member.memberId()))));
+        .allSatisfy(member ->
+            assertThat(ByteBuffer.wrap(member.metadata().toBytes()))
+                .isEqualTo(subscription(Integer.parseInt(member.memberId()))));
   }
 
   @Test

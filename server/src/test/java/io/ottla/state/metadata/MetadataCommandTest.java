@@ -56,21 +56,20 @@ class MetadataCommandTest {
     assertThatIllegalArgumentException().isThrownBy(() -> Fixtures.identity(0, 10));
     assertThatIllegalArgumentException().isThrownBy(() -> Fixtures.identity(-1, 1));
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                new ClusterIdentity(
-                    valid.clusterId(),
-                    0,
-                    "c",
-                    "c",
-                    1,
-                    1,
-                    valid.offsetsTopicId(),
-                    List.of(valid.brokers().get(1)),
-                    0,
-                    false,
-                    List.of(),
-                    Optional.empty(),
-                    Precedence.FIRST));
+        .isThrownBy(() ->
+            new ClusterIdentity(
+                valid.clusterId(),
+                0,
+                "c",
+                "c",
+                1,
+                1,
+                valid.offsetsTopicId(),
+                List.of(valid.brokers().get(1)),
+                0,
+                false,
+                List.of(),
+                Optional.empty(),
+                Precedence.FIRST));
   }
 }

@@ -289,15 +289,14 @@ class MetadataStateMachineRandomTest {
           newTopics.put(topic.name(), topic);
         }
       }
-      newTopics.forEach(
-          (name, topic) -> {
-            topicIds.put(name, topic.id());
-            configs.put(name, topic.config());
-            createdAt.put(name, topic.createdAtMs());
-            expansions.put(name, new ArrayList<>());
-            partitionGroups.put(name, new ArrayList<>(topic.groupOfPartition()));
-            nextGroupIndex = (nextGroupIndex + topic.partitions()) % identity.brokers().size();
-          });
+      newTopics.forEach((name, topic) -> {
+        topicIds.put(name, topic.id());
+        configs.put(name, topic.config());
+        createdAt.put(name, topic.createdAtMs());
+        expansions.put(name, new ArrayList<>());
+        partitionGroups.put(name, new ArrayList<>(topic.groupOfPartition()));
+        nextGroupIndex = (nextGroupIndex + topic.partitions()) % identity.brokers().size();
+      });
       return new MetadataResult.TopicsRestored();
     }
 

@@ -264,10 +264,8 @@ class MetadataStateMachineTest {
         .isInstanceOf(IOException.class);
     assertThat(metadata.view()).isSameAs(before);
     assertThatIllegalStateException()
-        .isThrownBy(
-            () ->
-                metadata.apply(
-                    TestEntries.of(1, 1, 0, MetadataCodec.encode(createCommand("a", 3)))));
+        .isThrownBy(() ->
+            metadata.apply(TestEntries.of(1, 1, 0, MetadataCodec.encode(createCommand("a", 3)))));
   }
 
   @Test

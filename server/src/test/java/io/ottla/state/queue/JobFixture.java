@@ -188,9 +188,8 @@ final class JobFixture {
       page = query(view -> view.jobs(Optional.of(state), first, NEVER));
       assertThat(page.jobs()).hasSizeLessThanOrEqualTo(JobPage.MAX_RANGES);
       page.jobs()
-          .forEach(
-              job ->
-                  LongStream.range(job.range().first(), job.range().end()).forEach(offsets::add));
+          .forEach(job ->
+              LongStream.range(job.range().first(), job.range().end()).forEach(offsets::add));
     }
     return offsets;
   }

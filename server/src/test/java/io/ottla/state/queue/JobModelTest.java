@@ -281,19 +281,18 @@ class JobModelTest {
     }
 
     private void acknowledge(AckType type) {
-      leases.forEach(
-          (offset, lease) -> {
-            var ack = new Ack(type, lease, offset, offset + 1, 500, "reason " + offset % 2);
-            if (queue.ack(ack).settledEvents() == 0
-                && type != AckType.ACCEPT
-                && hasPassedTimeLimit(offset)) {
-              return;
-            }
-            if (type == AckType.ACCEPT) {
-              outcomes.put(offset, JobOutcome.SUCCEEDED);
-            }
-            dueTimes.compute(offset, (_, _) -> type == AckType.ACCEPT ? null : queue.nowMs + 500);
-          });
+      leases.forEach((offset, lease) -> {
+        var ack = new Ack(type, lease, offset, offset + 1, 500, "reason " + offset % 2);
+        if (queue.ack(ack).settledEvents() == 0
+            && type != AckType.ACCEPT
+            && hasPassedTimeLimit(offset)) {
+          return;
+        }
+        if (type == AckType.ACCEPT) {
+          outcomes.put(offset, JobOutcome.SUCCEEDED);
+        }
+        dueTimes.compute(offset, (_, _) -> type == AckType.ACCEPT ? null : queue.nowMs + 500);
+      });
       leases.clear();
     }
 
@@ -362,12 +361,11 @@ class JobModelTest {
               JobState.RETRYING, counts.retrying(),
               JobState.BLOCKED, counts.scanOrNone().blocked(),
               JobState.UNSCANNED, counts.scanOrNone().unscanned())
-          .forEach(
-              (state, count) ->
-                  assertThat(count)
-                      .as("%s", state)
-                      .isEqualTo(Collections.frequency(states, state))
-                      .isEqualTo(queue.list(state).size()));
+          .forEach((state, count) ->
+              assertThat(count)
+                  .as("%s", state)
+                  .isEqualTo(Collections.frequency(states, state))
+                  .isEqualTo(queue.list(state).size()));
       assertThat(List.of(counts.cancelled(), counts.expired(), counts.scanOrNone().filtered()))
           .containsExactly(cancelled, expired, 0L);
     }

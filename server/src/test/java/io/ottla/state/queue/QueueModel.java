@@ -253,12 +253,11 @@ public final class QueueModel implements Runnable {
         applies
             && delivered.stream().noneMatch(range -> range.deliveries() > 1)
             && liveEvents()
-                .anyMatch(
-                    event ->
-                        event.deliveries > 0
-                            && event.lease == 0
-                            && event.dueMs <= nowMs
-                            && !isSuspect(event));
+                .anyMatch(event ->
+                    event.deliveries > 0
+                        && event.lease == 0
+                        && event.dueMs <= nowMs
+                        && !isSuspect(event));
     check(
         !delivered.isEmpty() || !(omitsFirstDeliveries || omitsRetries),
         "progress: a take returned nothing although an event was due");

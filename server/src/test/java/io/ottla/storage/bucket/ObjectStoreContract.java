@@ -70,10 +70,9 @@ abstract class ObjectStoreContract {
     try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
       results =
           IntStream.range(0, 8)
-              .mapToObj(
-                  writer ->
-                      executor.submit(
-                          () -> store.create("restore-point/1", new byte[] {(byte) writer})))
+              .mapToObj(writer ->
+                  executor.submit(
+                      () -> store.create("restore-point/1", new byte[] {(byte) writer})))
               .toList();
     }
 

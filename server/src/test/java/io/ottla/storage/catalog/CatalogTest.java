@@ -101,23 +101,21 @@ class CatalogTest {
       catalog.update(rows.snapshot());
       idsBefore = CatalogFixture.generatedIds(file);
 
-      rows.partitions.replaceAll(
-          row ->
-              new PartitionRow(
-                  row.topicId(),
-                  row.partitionNumber(),
-                  OptionalInt.of(2),
-                  row.replicas(),
-                  row.createdAtMs()));
-      rows.commits.replaceAll(
-          row ->
-              new OffsetCommitmentRow(
-                  row.groupName(),
-                  row.topicId(),
-                  row.partitionNumber(),
-                  99,
-                  "note",
-                  CatalogFixture.CREATED_AT_MS));
+      rows.partitions.replaceAll(row ->
+          new PartitionRow(
+              row.topicId(),
+              row.partitionNumber(),
+              OptionalInt.of(2),
+              row.replicas(),
+              row.createdAtMs()));
+      rows.commits.replaceAll(row ->
+          new OffsetCommitmentRow(
+              row.groupName(),
+              row.topicId(),
+              row.partitionNumber(),
+              99,
+              "note",
+              CatalogFixture.CREATED_AT_MS));
       rows.topic(new UUID(0, 0), "earlier in every order", 2);
       catalog.update(rows.snapshot());
       assertThat(CatalogFixture.generatedIds(file))

@@ -87,11 +87,10 @@ class IndexDirectoryTest {
             assertThat(candidates(wanted, includesFramed, from, to, random.nextBoolean()))
                 .isEqualTo(
                     LongStream.range(from, to)
-                        .filter(
-                            offset ->
-                                !isCovered.get((int) offset)
-                                    || wanted.contains(keys.get((int) offset))
-                                    || (includesFramed && isFramed(keys.get((int) offset))))
+                        .filter(offset ->
+                            !isCovered.get((int) offset)
+                                || wanted.contains(keys.get((int) offset))
+                                || (includesFramed && isFramed(keys.get((int) offset))))
                         .boxed()
                         .toList());
           }

@@ -144,10 +144,9 @@ class CompactionTest {
       List<RecordBatch> batches = readBatches(log);
       assertThat(batches.size()).isEqualTo(5);
       assertThat(batches.subList(0, 3))
-          .allSatisfy(
-              batch ->
-                  assertThat(batch.sizeBytes())
-                      .isBetween(250_000, SegmentRewriter.MAX_MERGED_BYTES + 100));
+          .allSatisfy(batch ->
+              assertThat(batch.sizeBytes())
+                  .isBetween(250_000, SegmentRewriter.MAX_MERGED_BYTES + 100));
       RecordBatch copied = batches.get(3);
       assertThat(copied.baseOffset()).isEqualTo(40);
       assertThat(copied.bytes().position(BatchFormat.MAGIC))
@@ -325,11 +324,10 @@ class CompactionTest {
       assertThat(log.segments().getFirst().compactions()).isEqualTo(2);
 
       log.read(19, 1);
-      onOpen.set(
-          () -> {
-            onOpen.set(() -> {});
-            throw new UncheckedIOException(new IOException("injected disk failure"));
-          });
+      onOpen.set(() -> {
+        onOpen.set(() -> {});
+        throw new UncheckedIOException(new IOException("injected disk failure"));
+      });
       assertThatThrownBy(() -> log.read(1, 1000)).hasMessageContaining("injected disk failure");
     }
   }

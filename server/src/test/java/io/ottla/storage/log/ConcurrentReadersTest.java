@@ -50,12 +50,11 @@ class ConcurrentReadersTest {
           log.advanceLogStartOffset(i - 1500);
           LogCapture capture = log.capture();
           executor
-              .submit(
-                  () -> {
-                    capture.flush();
-                    Logs.deleteObsoleteFiles(capture);
-                    return null;
-                  })
+              .submit(() -> {
+                capture.flush();
+                Logs.deleteObsoleteFiles(capture);
+                return null;
+              })
               .get();
         }
       }

@@ -24,14 +24,12 @@ final class KafkaLogTool {
   static List<String> errorLines(String output) {
     return output
         .lines()
-        .filter(
-            line ->
-                line.startsWith("Found ")
-                    || line.startsWith("Mismatches in")
-                    || line.startsWith("The following indexed offsets are not found")
-                    || line.contains("isvalid: false")
-                    || (line.contains(" is followed by ")
-                        && !line.startsWith("  -1 is followed by ")))
+        .filter(line ->
+            line.startsWith("Found ")
+                || line.startsWith("Mismatches in")
+                || line.startsWith("The following indexed offsets are not found")
+                || line.contains("isvalid: false")
+                || (line.contains(" is followed by ") && !line.startsWith("  -1 is followed by ")))
         .toList();
   }
 

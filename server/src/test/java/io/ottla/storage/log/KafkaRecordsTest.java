@@ -139,15 +139,14 @@ class KafkaRecordsTest {
   /** Formats every field of each record as a string, for comparison by value. */
   private static List<String> describe(List<StoredRecord> records) {
     return records.stream()
-        .map(
-            r ->
-                "%d@%d %s=%s %s"
-                    .formatted(
-                        r.offset(),
-                        r.timestampMs(),
-                        hex(r.key()),
-                        hex(r.value()),
-                        r.headers().stream().map(h -> h.name() + "=" + hex(h.value())).toList()))
+        .map(r ->
+            "%d@%d %s=%s %s"
+                .formatted(
+                    r.offset(),
+                    r.timestampMs(),
+                    hex(r.key()),
+                    hex(r.value()),
+                    r.headers().stream().map(h -> h.name() + "=" + hex(h.value())).toList()))
         .toList();
   }
 

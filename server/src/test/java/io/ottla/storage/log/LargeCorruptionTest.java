@@ -100,11 +100,10 @@ class LargeCorruptionTest {
       try (PartitionLog log =
           PartitionLog.restore(rawDisk, DIRECTORY, CONFIG, new OpenFileCache(3), checkpoint)) {
         log.repair()
-            .setSource(
-                (position, validator) -> {
-                  copyRequests.incrementAndGet();
-                  return batchAt(peerLog, position).filter(validator);
-                });
+            .setSource((position, validator) -> {
+              copyRequests.incrementAndGet();
+              return batchAt(peerLog, position).filter(validator);
+            });
         long lastOffset = log.endOffset() - 1;
 
         int failedReads = 0;
@@ -126,19 +125,17 @@ class LargeCorruptionTest {
       fill(log, 100_000, 1000);
       ByteBuffer intactBatch = Logs.batch(0, "x".repeat(1000));
       intactBatch.putLong(BatchFormat.BASE_OFFSET, 0).putInt(BatchFormat.LEADER_EPOCH, 1);
-      instrumented.afterRead(
-          (bytes, positionBytes) -> {
-            if (positionBytes == 0) {
-              bytes.put(500, (byte) 1);
-            }
-          });
+      instrumented.afterRead((bytes, positionBytes) -> {
+        if (positionBytes == 0) {
+          bytes.put(500, (byte) 1);
+        }
+      });
       AtomicInteger copyRequests = new AtomicInteger();
       log.repair()
-          .setSource(
-              (_, validator) -> {
-                assertThat(copyRequests.incrementAndGet()).isLessThan(10);
-                return Optional.of(intactBatch.duplicate()).filter(validator);
-              });
+          .setSource((_, validator) -> {
+            assertThat(copyRequests.incrementAndGet()).isLessThan(10);
+            return Optional.of(intactBatch.duplicate()).filter(validator);
+          });
 
       assertThatThrownBy(() -> log.read(0, 1)).isInstanceOf(CorruptBatchException.class);
     }

@@ -227,17 +227,16 @@ class RandomCompactionTest {
      */
     private static List<String> describe(Collection<StoredRecord> records) {
       return records.stream()
-          .map(
-              record ->
-                  "%d %d %s %s %s"
-                      .formatted(
-                          record.offset(),
-                          record.timestampMs(),
-                          hex(record.key()),
-                          hex(record.value()),
-                          record.headers().stream()
-                              .map(header -> header.name() + Arrays.toString(header.value()))
-                              .toList()))
+          .map(record ->
+              "%d %d %s %s %s"
+                  .formatted(
+                      record.offset(),
+                      record.timestampMs(),
+                      hex(record.key()),
+                      hex(record.value()),
+                      record.headers().stream()
+                          .map(header -> header.name() + Arrays.toString(header.value()))
+                          .toList()))
           .toList();
     }
 

@@ -36,11 +36,10 @@ class RetainedOffsetsTest {
 
       assertThat(RetainedOffsets.decode(retained.bytes())).as("seed %d", seed).hasValue(retained);
       RetainedOffsets.Cursor cursor = retained.cursor(firstOffset);
-      expected.forEach(
-          (recordOffset, retain) ->
-              assertThat(cursor.isRetained(recordOffset))
-                  .as("seed %d at %d", seed, recordOffset)
-                  .isEqualTo(retain));
+      expected.forEach((recordOffset, retain) ->
+          assertThat(cursor.isRetained(recordOffset))
+              .as("seed %d at %d", seed, recordOffset)
+              .isEqualTo(retain));
       assertThat(retained.cursor(firstOffset).retainsAll(firstOffset, offset))
           .as("seed %d", seed)
           .isEqualTo(!expected.containsValue(false));

@@ -172,12 +172,11 @@ class BatchSplitterTest {
     try (var _ = DecodingMemory.reserve(Long.MAX_VALUE)) {
       for (int i = 0; i < scanCount; i++) {
         scans.add(
-            start(
-                () -> {
-                  new FilterThrottle().beforeEvaluating(RecordBatch.MAX_BYTES);
-                  gotProcessor.countDown();
-                  return large.partAt(4);
-                }));
+            start(() -> {
+              new FilterThrottle().beforeEvaluating(RecordBatch.MAX_BYTES);
+              gotProcessor.countDown();
+              return large.partAt(4);
+            }));
       }
       await().until(() -> gotProcessor.getCount() == 0);
     }

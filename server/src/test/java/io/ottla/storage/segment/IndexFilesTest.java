@@ -159,16 +159,15 @@ class IndexFilesTest {
     Files.delete(index);
     var opened = new ArrayList<Path>();
     Disk full =
-        HookedDisk.before(
-            (operation, path) -> {
-              // The first attempt only finds that the file is missing.
-              if (operation.equals("open")
-                  && path.equals(index)
-                  && opened.add(path)
-                  && opened.size() > 1) {
-                throw new IOException("No space left on device");
-              }
-            });
+        HookedDisk.before((operation, path) -> {
+          // The first attempt only finds that the file is missing.
+          if (operation.equals("open")
+              && path.equals(index)
+              && opened.add(path)
+              && opened.size() > 1) {
+            throw new IOException("No space left on device");
+          }
+        });
 
     try (PartitionLog log = restore(full, directory, checkpoint)) {
       assertReads(log, 500);

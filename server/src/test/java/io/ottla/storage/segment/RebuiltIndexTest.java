@@ -30,13 +30,12 @@ class RebuiltIndexTest {
   @Test
   void indexIsCompleteWhenSegmentRollsDuringRebuild() throws IOException {
     try (PartitionLog log = openWithCorruptIndex()) {
-      instrumented.afterRead(
-          (_, positionBytes) -> {
-            if (!rolled && positionBytes == 0) {
-              rolled = true;
-              fill(log, 2);
-            }
-          });
+      instrumented.afterRead((_, positionBytes) -> {
+        if (!rolled && positionBytes == 0) {
+          rolled = true;
+          fill(log, 2);
+        }
+      });
       log.read(150, 1);
       assertThat(rolled).isTrue();
       instrumented.afterRead((_, _) -> {});

@@ -77,10 +77,9 @@ class SegmentCacheTest {
     open(5 * CHUNK_BYTES, HangTimeout.DURATION);
 
     IntStream.range(0, 8)
-        .mapToObj(
-            seed ->
-                CompletableFuture.runAsync(
-                    () -> readAtRandom(new Random(seed)), Thread::startVirtualThread))
+        .mapToObj(seed ->
+            CompletableFuture.runAsync(
+                () -> readAtRandom(new Random(seed)), Thread::startVirtualThread))
         .toList()
         .forEach(CompletableFuture::join);
 

@@ -50,9 +50,8 @@ final class GroupMember {
             .field("session_timeout_ms", config.sessionTimeout.toMillis())
             .field("auto_commit", config.autoCommit);
     long consumerId =
-        requestThread.call(
-            transport ->
-                transport.call(request, response -> Fields.of(response).number("consumer_id")));
+        requestThread.call(transport ->
+            transport.call(request, response -> Fields.of(response).number("consumer_id")));
     return new GroupMember(config, requestThread, consumerId);
   }
 
@@ -119,14 +118,13 @@ final class GroupMember {
   /** Sends a commit or a transaction with retries. Does nothing if the request is null. */
   void commit(@Nullable Request request, Duration timeout) {
     if (request != null) {
-      requestThread.call(
-          transport ->
-              transport.callWithRetries(
-                  request,
-                  timeout,
-                  false,
-                  message -> LOG.log(Level.WARNING, message),
-                  GroupMember::parseCommit));
+      requestThread.call(transport ->
+          transport.callWithRetries(
+              request,
+              timeout,
+              false,
+              message -> LOG.log(Level.WARNING, message),
+              GroupMember::parseCommit));
     }
   }
 

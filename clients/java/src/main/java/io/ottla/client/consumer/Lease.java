@@ -57,11 +57,10 @@ final class Lease implements Job.Claim {
   public void onLost(Runnable action) {
     var unused =
         lost.thenRun(action)
-            .exceptionally(
-                failure -> {
-                  queue.warnings().accept("The action for a lost lease failed: " + label, failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              queue.warnings().accept("The action for a lost lease failed: " + label, failure);
+              return null;
+            });
   }
 
   void markLost() {

@@ -325,12 +325,11 @@ public final class OttlaConsumer implements AutoCloseable {
    * @throws OttlaException with code {@code not_assigned} if a partition has since been reassigned
    */
   public void commitSync() {
-    runExclusively(
-        () -> {
-          if (member != null) {
-            member.commit(member.commitRequest(), Retries.DEFAULT_TIMEOUT);
-          }
-        });
+    runExclusively(() -> {
+      if (member != null) {
+        member.commit(member.commitRequest(), Retries.DEFAULT_TIMEOUT);
+      }
+    });
   }
 
   /**
@@ -340,9 +339,8 @@ public final class OttlaConsumer implements AutoCloseable {
    * @param offsets the next offset to read, by assigned partition
    */
   public void commitSync(Map<TopicPartition, Long> offsets) {
-    runExclusively(
-        () ->
-            ensureJoined().commit(ensureJoined().commitRequest(offsets), Retries.DEFAULT_TIMEOUT));
+    runExclusively(() ->
+        ensureJoined().commit(ensureJoined().commitRequest(offsets), Retries.DEFAULT_TIMEOUT));
   }
 
   /**
@@ -352,13 +350,12 @@ public final class OttlaConsumer implements AutoCloseable {
    *     block
    */
   public CompletableFuture<Void> commitAsync() {
-    return callExclusively(
-        () -> {
-          Request commit = member == null ? null : member.commitRequest();
-          return commit == null
-              ? CompletableFuture.completedFuture(null)
-              : requestThread.commitAsync(commit);
-        });
+    return callExclusively(() -> {
+      Request commit = member == null ? null : member.commitRequest();
+      return commit == null
+          ? CompletableFuture.completedFuture(null)
+          : requestThread.commitAsync(commit);
+    });
   }
 
   /**
@@ -466,11 +463,10 @@ public final class OttlaConsumer implements AutoCloseable {
   }
 
   private void runExclusively(Runnable action) {
-    callExclusively(
-        () -> {
-          action.run();
-          return true;
-        });
+    callExclusively(() -> {
+      action.run();
+      return true;
+    });
   }
 
   private <T> T callExclusively(Supplier<T> action) {

@@ -372,9 +372,8 @@ final class TopicSender {
         Fields results = document.object("partitions");
         records.stream()
             .collect(Collectors.groupingBy(record -> String.valueOf(record.partition)))
-            .forEach(
-                (partition, partitionRecords) ->
-                    handleResult(cluster, partitionRecords, results.object(partition)));
+            .forEach((partition, partitionRecords) ->
+                handleResult(cluster, partitionRecords, results.object(partition)));
       }
     }
 

@@ -55,16 +55,15 @@ class ConsumerRunTest {
 
   /** Runs the consumer until it has handled the last value, with an action in the first handler. */
   private void run(Runnable inFirstHandler, int lastValue) {
-    consumer.run(
-        record -> {
-          handled.add(Integer.valueOf(record.valueText()));
-          if (handled.size() == 1) {
-            inFirstHandler.run();
-          }
-          if (handled.getLast() == lastValue) {
-            consumer.wakeup();
-          }
-        });
+    consumer.run(record -> {
+      handled.add(Integer.valueOf(record.valueText()));
+      if (handled.size() == 1) {
+        inFirstHandler.run();
+      }
+      if (handled.getLast() == lastValue) {
+        consumer.wakeup();
+      }
+    });
   }
 
   /** Waits until the consumer has processed a heartbeat that was sent after this call. */
@@ -115,13 +114,12 @@ class ConsumerRunTest {
 
   @Test
   void handledRecordsAreCommittedWhileALaterHandlerRuns() {
-    consumer.run(
-        record -> {
-          if (record.offset() == 2) {
-            await().until(() -> group.committedOffsets().equals(Map.of(0, 2L)));
-            consumer.wakeup();
-          }
-        });
+    consumer.run(record -> {
+      if (record.offset() == 2) {
+        await().until(() -> group.committedOffsets().equals(Map.of(0, 2L)));
+        consumer.wakeup();
+      }
+    });
 
     assertThat(group.committedOffsets()).isEqualTo(Map.of(0, 3L));
     assertThat(server.received("DELETE /consumer/1")).hasSize(1);
@@ -131,14 +129,12 @@ class ConsumerRunTest {
   void failedHandlerStopsTheConsumerAndOnlyEarlierRecordsAreCommitted() {
     var failure = new IOException("broken");
 
-    assertThatThrownBy(
-            () ->
-                consumer.run(
-                    record -> {
-                      if (record.partition() == 1) {
-                        throw failure;
-                      }
-                    }))
+    assertThatThrownBy(() ->
+            consumer.run(record -> {
+              if (record.partition() == 1) {
+                throw failure;
+              }
+            }))
         .isSameAs(failure);
     assertThat(group.committedOffsets()).isEqualTo(Map.of(0, 3L));
     assertThat(server.received(FAILURE)).hasSize(1);

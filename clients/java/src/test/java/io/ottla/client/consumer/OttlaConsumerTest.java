@@ -66,14 +66,13 @@ class OttlaConsumerTest {
 
     assertThat(records)
         .singleElement()
-        .satisfies(
-            record -> {
-              assertThat(record.topicPartition()).isEqualTo(PARTITION);
-              assertThat(record.offset()).isZero();
-              assertThat(record.timestamp()).isEqualTo(7);
-              assertThat(record.keyText()).isEqualTo("k");
-              assertThat(record.valueText()).isEqualTo("0");
-            });
+        .satisfies(record -> {
+          assertThat(record.topicPartition()).isEqualTo(PARTITION);
+          assertThat(record.offset()).isZero();
+          assertThat(record.timestamp()).isEqualTo(7);
+          assertThat(record.keyText()).isEqualTo("k");
+          assertThat(record.valueText()).isEqualTo("0");
+        });
     assertThat(consumer.assignment()).containsExactly(PARTITION);
     assertThat(server.received("POST /consumer").get(0).json())
         .containsEntry("topics", List.of("t"))
@@ -265,11 +264,10 @@ class OttlaConsumerTest {
         });
     openConsumer(config());
     Thread waker =
-        new Thread(
-            () -> {
-              Awaitility.await().until(() -> !server.received("GET /events").isEmpty());
-              consumer.wakeup();
-            });
+        new Thread(() -> {
+          Awaitility.await().until(() -> !server.received("GET /events").isEmpty());
+          consumer.wakeup();
+        });
     waker.start();
 
     assertThatThrownBy(() -> consumer.poll(Duration.ofHours(1)))

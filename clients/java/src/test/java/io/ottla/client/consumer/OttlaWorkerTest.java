@@ -69,13 +69,12 @@ class OttlaWorkerTest {
     server.stub("POST /transaction", (_, _) -> Reply.problem(422, "invalid_request", false, false));
     server.stub(ACK, (_, _) -> Reply.never());
 
-    worker.run(
-        job -> {
-          worker.close();
-          // The handler's own requests are not aborted.
-          assertThatThrownBy(() -> job.acceptWith(List.of()))
-              .hasFieldOrPropertyWithValue("code", "invalid_request");
-        });
+    worker.run(job -> {
+      worker.close();
+      // The handler's own requests are not aborted.
+      assertThatThrownBy(() -> job.acceptWith(List.of()))
+          .hasFieldOrPropertyWithValue("code", "invalid_request");
+    });
 
     assertThat(warnings).singleElement().asString().startsWith("Acknowledgement failed");
   }

@@ -47,21 +47,20 @@ class RecordsTest {
 
   @Test
   void consumerRecordsAreEqualOnlyIfEveryFieldIs() {
-    assertValueEquality(
-        () ->
-            List.of(
-                ConsumerRecord.builder("u", 0, 0).uid("a").build(),
-                ConsumerRecord.builder("t", 1, 0).uid("a").build(),
-                ConsumerRecord.builder("t", 0, 1).uid("a").build(),
-                builder().build(),
-                builder().uid("b").build(),
-                builder().timestamp(1).build(),
-                builder().key(new byte[1]).build(),
-                builder().value(new byte[1]).build(),
-                builder().headers(List.of(Header.of("a", "b"))).build(),
-                builder().schemaId(1).build(),
-                builder().keySchemaId(1).build(),
-                builder().decodeError("why").build()));
+    assertValueEquality(() ->
+        List.of(
+            ConsumerRecord.builder("u", 0, 0).uid("a").build(),
+            ConsumerRecord.builder("t", 1, 0).uid("a").build(),
+            ConsumerRecord.builder("t", 0, 1).uid("a").build(),
+            builder().build(),
+            builder().uid("b").build(),
+            builder().timestamp(1).build(),
+            builder().key(new byte[1]).build(),
+            builder().value(new byte[1]).build(),
+            builder().headers(List.of(Header.of("a", "b"))).build(),
+            builder().schemaId(1).build(),
+            builder().keySchemaId(1).build(),
+            builder().decodeError("why").build()));
   }
 
   private static ConsumerRecord.Builder builder() {
@@ -72,20 +71,19 @@ class RecordsTest {
   void producerRecordsAreEqualOnlyIfEveryFieldIs() {
     ProducerRecord record = ProducerRecord.ofJson("t", "k", "1");
 
-    assertValueEquality(
-        () ->
-            List.of(
-                ProducerRecord.ofJson("t", "k", "1"),
-                ProducerRecord.ofJson("u", "k", "1"),
-                ProducerRecord.ofJson("t", "l", "1"),
-                ProducerRecord.ofJson("t", "k", "2"),
-                record.withPartition(0),
-                record.withTimestamp(0),
-                record.withHeader(Header.of("a", "b")),
-                record.withId("a"),
-                record.withDelay(Duration.ofSeconds(1)),
-                record.withSchemaId(1),
-                record.withKeySchemaId(1)));
+    assertValueEquality(() ->
+        List.of(
+            ProducerRecord.ofJson("t", "k", "1"),
+            ProducerRecord.ofJson("u", "k", "1"),
+            ProducerRecord.ofJson("t", "l", "1"),
+            ProducerRecord.ofJson("t", "k", "2"),
+            record.withPartition(0),
+            record.withTimestamp(0),
+            record.withHeader(Header.of("a", "b")),
+            record.withId("a"),
+            record.withDelay(Duration.ofSeconds(1)),
+            record.withSchemaId(1),
+            record.withKeySchemaId(1)));
   }
 
   @Test
@@ -109,32 +107,30 @@ class RecordsTest {
 
   @Test
   void metadataIsEqualOnlyIfEveryFieldIs() {
-    assertValueEquality(
-        () ->
-            List.of(
-                new RecordMetadata("c", "t", 0, 0, 0, false),
-                new RecordMetadata("d", "t", 0, 0, 0, false),
-                new RecordMetadata("c", "u", 0, 0, 0, false),
-                new RecordMetadata("c", "t", 1, 0, 0, false),
-                new RecordMetadata("c", "t", 0, 1, 0, false),
-                new RecordMetadata("c", "t", 0, 0, 1, false),
-                new RecordMetadata("c", "t", 0, 0, 0, true)));
+    assertValueEquality(() ->
+        List.of(
+            new RecordMetadata("c", "t", 0, 0, 0, false),
+            new RecordMetadata("d", "t", 0, 0, 0, false),
+            new RecordMetadata("c", "u", 0, 0, 0, false),
+            new RecordMetadata("c", "t", 1, 0, 0, false),
+            new RecordMetadata("c", "t", 0, 1, 0, false),
+            new RecordMetadata("c", "t", 0, 0, 1, false),
+            new RecordMetadata("c", "t", 0, 0, 0, true)));
   }
 
   @Test
   void addressesAreEqualOnlyIfEveryFieldIs() {
     Path file = Path.of("a.pem");
 
-    assertValueEquality(
-        () ->
-            List.of(
-                ServerAddress.of("http://a"),
-                ServerAddress.of("http://b"),
-                ServerAddress.of("http://a,http://b"),
-                ServerAddress.of("http://a").withToken("t"),
-                ServerAddress.of("http://a").withCertificates(file),
-                ServerAddress.of("http://a").withClientCertificate(file, null),
-                ServerAddress.of("http://a").withClientCertificate(file, file)));
+    assertValueEquality(() ->
+        List.of(
+            ServerAddress.of("http://a"),
+            ServerAddress.of("http://b"),
+            ServerAddress.of("http://a,http://b"),
+            ServerAddress.of("http://a").withToken("t"),
+            ServerAddress.of("http://a").withCertificates(file),
+            ServerAddress.of("http://a").withClientCertificate(file, null),
+            ServerAddress.of("http://a").withClientCertificate(file, file)));
   }
 
   /** Asserts that each value equals its counterpart from a second call, and no other value. */

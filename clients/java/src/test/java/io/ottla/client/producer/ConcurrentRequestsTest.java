@@ -74,13 +74,12 @@ class ConcurrentRequestsTest {
     injectFaults(server::append);
 
     List<RecordMetadata> results =
-        sendAll(
-            i ->
-                switch (i % 3) {
-                  case 0 -> keyed(i);
-                  case 1 -> keyed(i).withPartition(i % PARTITIONS);
-                  default -> ProducerRecord.ofJson("t", null, "" + i);
-                });
+        sendAll(i ->
+            switch (i % 3) {
+              case 0 -> keyed(i);
+              case 1 -> keyed(i).withPartition(i % PARTITIONS);
+              default -> ProducerRecord.ofJson("t", null, "" + i);
+            });
 
     delayed.forEach(server::append);
     assertStoredOnceAndInOrder(results, partition -> server.readField(partition, "value"));
@@ -91,22 +90,20 @@ class ConcurrentRequestsTest {
     injectFaults(this::appendWithIds);
 
     List<RecordMetadata> results =
-        sendAll(
-            i ->
-                (i % 2 == 0 ? keyed(i) : ProducerRecord.ofJson("t", null, "" + i)).withId("i" + i));
+        sendAll(i ->
+            (i % 2 == 0 ? keyed(i) : ProducerRecord.ofJson("t", null, "" + i)).withId("i" + i));
 
     assertStoredOnceAndInOrder(results, storedByServer::get);
   }
 
   @Test
   void addedPartitionsKeepTheOrderOfEachKey() throws Exception {
-    injectFaults(
-        request -> {
-          if (positionsById.size() > RECORDS / 4) {
-            server.topics.put("t", PARTITIONS + 4);
-          }
-          return appendWithIds(request);
-        });
+    injectFaults(request -> {
+      if (positionsById.size() > RECORDS / 4) {
+        server.topics.put("t", PARTITIONS + 4);
+      }
+      return appendWithIds(request);
+    });
 
     sendAll(i -> keyed(i).withId("i" + i));
 
@@ -165,10 +162,8 @@ class ConcurrentRequestsTest {
         });
 
     List<RecordMetadata> results =
-        sendAll(
-            i ->
-                ProducerRecord.ofJson("t", "" + i % 97, "" + i)
-                    .withKeySchemaId(isFramed ? null : 1));
+        sendAll(i ->
+            ProducerRecord.ofJson("t", "" + i % 97, "" + i).withKeySchemaId(isFramed ? null : 1));
 
     assertThat(server.received("POST /events"))
         .flatMap(RecordedRequest::events)

@@ -178,10 +178,9 @@ public final class FakeGroup {
     return applyIfOwned(
         offsets,
         () ->
-            offsets.forEach(
-                (partition, offset) ->
-                    committed.merge(
-                        partition, offset, byCursor ? Math::max : (previous, updated) -> updated)));
+            offsets.forEach((partition, offset) ->
+                committed.merge(
+                    partition, offset, byCursor ? Math::max : (previous, updated) -> updated)));
   }
 
   private Reply applyIfOwned(Map<Integer, Long> offsets, Runnable change) {

@@ -15,11 +15,10 @@ class JsonTest {
     WeakReference<Object> name = firstFieldName("{\"a name that somebody made up\":1}");
 
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              System.gc();
-              assertThat(name.get()).isNull();
-            });
+        .untilAsserted(() -> {
+          System.gc();
+          assertThat(name.get()).isNull();
+        });
   }
 
   private static WeakReference<Object> firstFieldName(String document) {

@@ -128,17 +128,16 @@ class RetryTableTest {
               "POST /manifest", () -> admin.manifests().apply(null, "topics: []", false),
               "DELETE /registry/c/subjects/s", () -> admin.schemas("c").delete("s", null, false),
               "GET /health/live", admin::checkLive);
-      calls.forEach(
-          (endpoint, call) -> {
-            server.stub(endpoint, (_, _) -> replyOf(row));
+      calls.forEach((endpoint, call) -> {
+        server.stub(endpoint, (_, _) -> replyOf(row));
 
-            OttlaException failure = catchThrowableOfType(OttlaException.class, call);
+        OttlaException failure = catchThrowableOfType(OttlaException.class, call);
 
-            assertThat(failure).as(endpoint).isNotNull();
-            assertThat(failure.code()).as(endpoint).isEqualTo(row.code());
-            assertThat(failure.retriable()).as(endpoint).isEqualTo(row.retried());
-            assertThat(server.received(endpoint)).hasSize(1);
-          });
+        assertThat(failure).as(endpoint).isNotNull();
+        assertThat(failure.code()).as(endpoint).isEqualTo(row.code());
+        assertThat(failure.retriable()).as(endpoint).isEqualTo(row.retried());
+        assertThat(server.received(endpoint)).hasSize(1);
+      });
     }
   }
 }

@@ -73,10 +73,8 @@ class DebeziumIT {
           List.of("1 r Ada", "1 u Ann", "2 r Bob", "2 d", "2 tombstone", "3 c Cem");
       worker.await(() -> assertThat(changes(ottla)).isEqualTo(expected));
       worker.await(() -> assertThat(ottla.values(HEARTBEATS)).hasSizeGreaterThan(heartbeats));
-      worker.await(
-          () ->
-              assertThat(ottla.values("debezium-offsets"))
-                  .anyMatch(offset -> offset.contains("lsn")));
+      worker.await(() ->
+          assertThat(ottla.values("debezium-offsets")).anyMatch(offset -> offset.contains("lsn")));
       JsonNode status = connect.get("/connectors/inventory/status").expect(200);
       assertThat(status.at("/tasks/0/state").asString()).as("%s", status).isEqualTo("RUNNING");
     }

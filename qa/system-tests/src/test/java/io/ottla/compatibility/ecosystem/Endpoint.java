@@ -159,12 +159,11 @@ final class Endpoint implements AutoCloseable {
           .atMost(Program.TIMEOUT)
           .pollInSameThread()
           .dontCatchUncaughtExceptions()
-          .until(
-              () -> {
-                consumer.poll(POLL_TIMEOUT).forEach(records::add);
-                return partitions.stream()
-                    .allMatch(partition -> consumer.position(partition) >= ends.get(partition));
-              });
+          .until(() -> {
+            consumer.poll(POLL_TIMEOUT).forEach(records::add);
+            return partitions.stream()
+                .allMatch(partition -> consumer.position(partition) >= ends.get(partition));
+          });
       if (properties.containsKey("group.id")) {
         consumer.commitSync();
       }

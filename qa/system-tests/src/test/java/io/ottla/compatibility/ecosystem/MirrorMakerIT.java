@@ -98,11 +98,10 @@ class MirrorMakerIT {
       mirrorMaker.await(() -> assertThat(kafka.committedOffsetSum("billing")).isEqualTo(30));
       mirrorMaker.await(() -> assertThat(kafka.committedOffsetSum("thumbnails")).isEqualTo(1));
 
-      mirrorMaker.await(
-          () ->
-              assertThat(migration.run("Check the progress").lines())
-                  .hasSize(5)
-                  .allMatch(line -> line.endsWith(" remaining=0")));
+      mirrorMaker.await(() ->
+          assertThat(migration.run("Check the progress").lines())
+              .hasSize(5)
+              .allMatch(line -> line.endsWith(" remaining=0")));
       assertThat(migration.run("Switch the applications"))
           .containsPattern("billing +shop-orders +0 +15 +15 +0 ")
           .containsPattern("billing +shop-orders +1 +15 +15 +0 ");
@@ -246,10 +245,9 @@ class MirrorMakerIT {
       for (Endpoint cluster : List.of(source, target)) {
         Awaitility.await()
             .atMost(Program.TIMEOUT)
-            .untilAsserted(
-                () ->
-                    assertThat(cluster.admin().listTopics().names().get())
-                        .noneMatch(name -> name.endsWith(".internal")));
+            .untilAsserted(() ->
+                assertThat(cluster.admin().listTopics().names().get())
+                    .noneMatch(name -> name.endsWith(".internal")));
       }
     }
 

@@ -170,13 +170,12 @@ final class ChaosMember implements Runnable {
     Map<Integer, Long> offsets = new TreeMap<>();
     member
         .positions()
-        .forEach(
-            (partition, offset) -> {
-              if (offsets.isEmpty() || random.nextBoolean()) {
-                long rewind = random.nextInt(10) == 0 ? random.nextInt(5) : 0;
-                offsets.put(partition, Math.max(0, offset - rewind));
-              }
-            });
+        .forEach((partition, offset) -> {
+          if (offsets.isEmpty() || random.nextBoolean()) {
+            long rewind = random.nextInt(10) == 0 ? random.nextInt(5) : 0;
+            offsets.put(partition, Math.max(0, offset - rewind));
+          }
+        });
     return offsets;
   }
 

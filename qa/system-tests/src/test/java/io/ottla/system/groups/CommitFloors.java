@@ -36,20 +36,18 @@ final class CommitFloors {
   CommitFloors(List<Commit> commits, List<OffsetObservation> observations, List<Span> failovers) {
     this.explicitCommits =
         commits.stream()
-            .filter(
-                commit ->
-                    commit.outcome() != Outcome.FAILED && !commit.requestedOffsets().isEmpty())
+            .filter(commit ->
+                commit.outcome() != Outcome.FAILED && !commit.requestedOffsets().isEmpty())
             .map(commit -> toExplicitCommit(commit, failovers))
             .toList();
     this.observations = observations;
     for (OffsetObservation observation : observations) {
       observation
           .committed()
-          .forEach(
-              (partition, offset) ->
-                  samplesByPartition
-                      .computeIfAbsent(partition, _ -> new ArrayList<>())
-                      .add(new OffsetSample(observation.time(), offset)));
+          .forEach((partition, offset) ->
+              samplesByPartition
+                  .computeIfAbsent(partition, _ -> new ArrayList<>())
+                  .add(new OffsetSample(observation.time(), offset)));
     }
     samplesByPartition
         .values()
@@ -104,15 +102,14 @@ final class CommitFloors {
     for (OffsetObservation observation : observations) {
       observation
           .committed()
-          .forEach(
-              (partition, offset) -> {
-                long floor = floor(partition, observation.time().from(), observation.time().to());
-                if (offset < floor) {
-                  violations.add(
-                      "commit regression: partition %d shows %d after %d was committed"
-                          .formatted(partition, offset, floor));
-                }
-              });
+          .forEach((partition, offset) -> {
+            long floor = floor(partition, observation.time().from(), observation.time().to());
+            if (offset < floor) {
+              violations.add(
+                  "commit regression: partition %d shows %d after %d was committed"
+                      .formatted(partition, offset, floor));
+            }
+          });
     }
     return violations;
   }

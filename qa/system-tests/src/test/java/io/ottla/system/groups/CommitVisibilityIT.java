@@ -149,13 +149,12 @@ class CommitVisibilityIT {
     assertThat(sqlite.waitFor()).isZero();
     Map<Integer, Long> commits = new TreeMap<>();
     rows.lines()
-        .forEach(
-            row -> {
-              int separator = row.indexOf('|');
-              commits.put(
-                  Integer.valueOf(row.substring(0, separator)),
-                  Long.valueOf(row.substring(separator + 1)));
-            });
+        .forEach(row -> {
+          int separator = row.indexOf('|');
+          commits.put(
+              Integer.valueOf(row.substring(0, separator)),
+              Long.valueOf(row.substring(separator + 1)));
+        });
     return commits;
   }
 }

@@ -33,16 +33,14 @@ record ContentCheck(List<Response> responses, Map<Integer, Long> committed) {
     }
     produced
         .acked()
-        .forEach(
-            (value, position) -> {
-              long committedOffset =
-                  Optional.ofNullable(committed.get(position.partition())).orElse(0L);
-              if (position.offset() < committedOffset && !delivered.containsKey(position)) {
-                violations.add(
-                    "missed: %s at %s, committed up to %d"
-                        .formatted(value, position, committedOffset));
-              }
-            });
+        .forEach((value, position) -> {
+          long committedOffset =
+              Optional.ofNullable(committed.get(position.partition())).orElse(0L);
+          if (position.offset() < committedOffset && !delivered.containsKey(position)) {
+            violations.add(
+                "missed: %s at %s, committed up to %d".formatted(value, position, committedOffset));
+          }
+        });
     return violations;
   }
 }

@@ -48,16 +48,14 @@ final class DeliveryCheck {
 
   List<String> findViolations() {
     Map<Long, List<Response>> byConsumer = new TreeMap<>();
-    responses.forEach(
-        response ->
-            byConsumer.computeIfAbsent(response.consumer(), _ -> new ArrayList<>()).add(response));
-    byConsumer.forEach(
-        (consumer, consumerResponses) -> {
-          consumerResponses.sort(Comparator.comparingLong(response -> response.time().to()));
-          new ConsumerCheck(
-                  consumerResponses, spansOf(consumer, incompletePolls), spansOf(consumer, seeks))
-              .checkAll();
-        });
+    responses.forEach(response ->
+        byConsumer.computeIfAbsent(response.consumer(), _ -> new ArrayList<>()).add(response));
+    byConsumer.forEach((consumer, consumerResponses) -> {
+      consumerResponses.sort(Comparator.comparingLong(response -> response.time().to()));
+      new ConsumerCheck(
+              consumerResponses, spansOf(consumer, incompletePolls), spansOf(consumer, seeks))
+          .checkAll();
+    });
     return violations;
   }
 
@@ -116,23 +114,21 @@ final class DeliveryCheck {
       if (baseIndex >= 0) {
         nextOffsets
             .get(consumerResponses.get(baseIndex).number())
-            .forEach(
-                (partition, offset) -> {
-                  if (mustContinueFromBase(baseIndex, index, partition)) {
-                    expectedOffsets.put(partition, offset);
-                  }
-                });
+            .forEach((partition, offset) -> {
+              if (mustContinueFromBase(baseIndex, index, partition)) {
+                expectedOffsets.put(partition, offset);
+              }
+            });
       }
       Map<Integer, Long> nextInResponse = new HashMap<>();
       response
           .events()
-          .forEach(
-              event ->
-                  checkEvent(
-                      response,
-                      event,
-                      nextInResponse,
-                      optional(expectedOffsets.get(event.partition()))));
+          .forEach(event ->
+              checkEvent(
+                  response,
+                  event,
+                  nextInResponse,
+                  optional(expectedOffsets.get(event.partition()))));
       expectedOffsets.putAll(nextInResponse);
       nextOffsets.put(response.number(), expectedOffsets);
     }

@@ -156,16 +156,14 @@ class GroupChaosIT {
       Map<Integer, Long> endOffsets = endOffsets();
       Awaitility.await()
           .pollInterval(Duration.ofMillis(5))
-          .until(
-              () -> {
-                Api.Reply reply = finalMember.poll(server.api(), "max_events=5000&wait_ms=100");
-                if (reply.status() == 200
-                    && finalMember.commitCursor(server.api()).status() == 200) {
-                  return GroupMember.fetchCommittedOffsets(server.api(), group, topic, history)
-                      .equals(endOffsets);
-                }
-                return false;
-              });
+          .until(() -> {
+            Api.Reply reply = finalMember.poll(server.api(), "max_events=5000&wait_ms=100");
+            if (reply.status() == 200 && finalMember.commitCursor(server.api()).status() == 200) {
+              return GroupMember.fetchCommittedOffsets(server.api(), group, topic, history)
+                  .equals(endOffsets);
+            }
+            return false;
+          });
     }
 
     private void verify(int memberCount, boolean autoCommit) {

@@ -205,13 +205,8 @@ final class GroupMember {
       throws IOException, InterruptedException {
     ObjectNode body = body();
     ArrayNode array = body.putArray("offsets");
-    offsets.forEach(
-        (partition, offset) ->
-            array
-                .addObject()
-                .put("topic", topic)
-                .put("partition", partition)
-                .put("offset", offset));
+    offsets.forEach((partition, offset) ->
+        array.addObject().put("topic", topic).put("partition", partition).put("offset", offset));
     return commit(api, CommitType.OFFSETS, GroupHistory.NO_CURSOR, Map.copyOf(offsets), body);
   }
 

@@ -66,18 +66,16 @@ final class OwnershipCheck {
     Assignment assignment = response.assignment().orElseThrow();
     lastSendTimeByGeneration.merge(assignment.generation(), response.time().from(), Math::max);
     Stream.concat(assignment.assigned().stream(), assignment.revoking().stream())
-        .forEach(
-            partition -> {
-              GenerationPartition key = new GenerationPartition(assignment.generation(), partition);
-              Owner owner = new Owner(response.consumer(), response.time().to());
-              Owner other = owners.putIfAbsent(key, owner);
-              if (other != null && other.consumer() != owner.consumer()) {
-                violations.add(
-                    "overlap: partition %d in generation %d belongs to %d and to %d"
-                        .formatted(
-                            partition, key.generation(), other.consumer(), owner.consumer()));
-              }
-            });
+        .forEach(partition -> {
+          GenerationPartition key = new GenerationPartition(assignment.generation(), partition);
+          Owner owner = new Owner(response.consumer(), response.time().to());
+          Owner other = owners.putIfAbsent(key, owner);
+          if (other != null && other.consumer() != owner.consumer()) {
+            violations.add(
+                "overlap: partition %d in generation %d belongs to %d and to %d"
+                    .formatted(partition, key.generation(), other.consumer(), owner.consumer()));
+          }
+        });
   }
 
   private void findGenerationRegressions(List<Response> byReceiveTime) {
@@ -127,16 +125,15 @@ final class OwnershipCheck {
     }
     Commit commit = observation.commit().get();
     for (int partition : observation.committed().keySet()) {
-      lastSendTimeByGeneration.forEach(
-          (generation, lastSendTime) -> {
-            Owner owner = owners.get(new GenerationPartition(generation, partition));
-            if (owner != null
-                && owner.consumer() != commit.consumer()
-                && owner.observedAt() < commit.time().from()
-                && lastSendTime > commit.time().to()) {
-              violations.add(zombieCommitMessage(commit, partition, owner.consumer(), generation));
-            }
-          });
+      lastSendTimeByGeneration.forEach((generation, lastSendTime) -> {
+        Owner owner = owners.get(new GenerationPartition(generation, partition));
+        if (owner != null
+            && owner.consumer() != commit.consumer()
+            && owner.observedAt() < commit.time().from()
+            && lastSendTime > commit.time().to()) {
+          violations.add(zombieCommitMessage(commit, partition, owner.consumer(), generation));
+        }
+      });
     }
   }
 
@@ -171,11 +168,10 @@ final class OwnershipCheck {
   private boolean determinesPosition(Response base, Commit commit) {
     return base.assignment().isPresent()
         && incompletePolls.stream()
-            .noneMatch(
-                poll ->
-                    poll.consumer() == commit.consumer()
-                        && poll.time().to() >= base.time().from()
-                        && poll.time().from() <= commit.time().to());
+            .noneMatch(poll ->
+                poll.consumer() == commit.consumer()
+                    && poll.time().to() >= base.time().from()
+                    && poll.time().from() <= commit.time().to());
   }
 
   /** Returns the partitions that the response's position or cursor is certain to cover. */

@@ -110,13 +110,12 @@ class SessionExpiryIT {
   /** Polls with every member until the condition holds. */
   private void pollUntil(List<GroupMember> members, Callable<Boolean> condition) {
     Awaitility.await()
-        .until(
-            () -> {
-              for (GroupMember member : members) {
-                assertThat(member.poll(api, "max_events=1").status()).isEqualTo(200);
-              }
-              return condition.call();
-            });
+        .until(() -> {
+          for (GroupMember member : members) {
+            assertThat(member.poll(api, "max_events=1").status()).isEqualTo(200);
+          }
+          return condition.call();
+        });
   }
 
   /** Returns whether the assignments have the given sizes and no revocation is pending. */
@@ -134,15 +133,14 @@ class SessionExpiryIT {
   private void pollUntilDrained(List<GroupMember> members) {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              int before = history.deliveredCount();
-              for (GroupMember member : members) {
-                assertThat(member.poll(api, "max_events=1000").status()).isEqualTo(200);
-                assertThat(member.commitPosition(api).status()).isEqualTo(200);
-              }
-              return history.deliveredCount() == before;
-            });
+        .until(() -> {
+          int before = history.deliveredCount();
+          for (GroupMember member : members) {
+            assertThat(member.poll(api, "max_events=1000").status()).isEqualTo(200);
+            assertThat(member.commitPosition(api).status()).isEqualTo(200);
+          }
+          return history.deliveredCount() == before;
+        });
   }
 
   private GroupMember join(Duration sessionTimeout) throws IOException, InterruptedException {

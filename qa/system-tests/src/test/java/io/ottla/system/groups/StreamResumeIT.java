@@ -145,11 +145,10 @@ class StreamResumeIT {
           }
           message = source.readEvent(HangTimeout.DURATION);
         }
-        message.ifPresent(
-            problem ->
-                assertThat(problem.json().path("retriable").asBoolean(false))
-                    .as(problem.data())
-                    .isTrue());
+        message.ifPresent(problem ->
+            assertThat(problem.json().path("retriable").asBoolean(false))
+                .as(problem.data())
+                .isTrue());
       }
     }
   }

@@ -97,20 +97,19 @@ class KafkaGroupsIT {
   private void awaitOneOwnerPerPartition(int round) {
     Awaitility.await("round " + round + ", seed " + seed)
         .pollInterval(Duration.ofMillis(20))
-        .untilAsserted(
-            () -> {
-              Map<Integer, Integer> ownerCounts = new TreeMap<>();
-              Set<Integer> assignmentSizes = new TreeSet<>();
-              for (Member member : members) {
-                member.assignedPartitions.forEach(
-                    partition -> ownerCounts.merge(partition, 1, Integer::sum));
-                assignmentSizes.add(member.assignedPartitions.size());
-              }
-              assertThat(ownerCounts)
-                  .hasSize(PARTITIONS)
-                  .allSatisfy((_, count) -> assertThat(count).isOne());
-              assertThat(assignmentSizes).doesNotContain(0);
-            });
+        .untilAsserted(() -> {
+          Map<Integer, Integer> ownerCounts = new TreeMap<>();
+          Set<Integer> assignmentSizes = new TreeSet<>();
+          for (Member member : members) {
+            member.assignedPartitions.forEach(
+                partition -> ownerCounts.merge(partition, 1, Integer::sum));
+            assignmentSizes.add(member.assignedPartitions.size());
+          }
+          assertThat(ownerCounts)
+              .hasSize(PARTITIONS)
+              .allSatisfy((_, count) -> assertThat(count).isOne());
+          assertThat(assignmentSizes).doesNotContain(0);
+        });
   }
 
   /** A consumer that runs on its own thread and commits the records it has processed. */
@@ -140,10 +139,9 @@ class KafkaGroupsIT {
         while (!leaving) {
           ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofMillis(100));
           assignedPartitions = partitions(consumer.assignment());
-          records.forEach(
-              record ->
-                  deliveryCounts.merge(
-                      new String(record.value(), StandardCharsets.US_ASCII), 1, Integer::sum));
+          records.forEach(record ->
+              deliveryCounts.merge(
+                  new String(record.value(), StandardCharsets.US_ASCII), 1, Integer::sum));
           if (!records.isEmpty()) {
             try {
               consumer.commitSync();

@@ -223,10 +223,9 @@ class KafkaNodesIT {
         assertThat(consumer.partitionsFor("rejected")).isEmpty();
         assertThat(consumer.partitionsFor("declared").getFirst().replicas()).hasSize(2);
         Awaitility.await()
-            .until(
-                () ->
-                    consumer.partitionsFor("__consumer_offsets").stream()
-                        .allMatch(partition -> partition.inSyncReplicas().length == 3));
+            .until(() ->
+                consumer.partitionsFor("__consumer_offsets").stream()
+                    .allMatch(partition -> partition.inSyncReplicas().length == 3));
       }
     }
   }
@@ -289,9 +288,8 @@ class KafkaNodesIT {
 
   private static String groupIdInFirstDataGroup() {
     return Stream.iterate("g", name -> name + "g")
-        .filter(
-            name ->
-                Utils.toPositive(Utils.murmur2(name.getBytes(StandardCharsets.UTF_8))) % NODES == 0)
+        .filter(name ->
+            Utils.toPositive(Utils.murmur2(name.getBytes(StandardCharsets.UTF_8))) % NODES == 0)
         .findFirst()
         .orElseThrow();
   }
@@ -330,14 +328,12 @@ class KafkaNodesIT {
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.subscribe(List.of(TOPIC));
       Awaitility.await()
-          .until(
-              () -> {
-                for (ConsumerRecord<String, String> record :
-                    consumer.poll(Duration.ofMillis(500))) {
-                  values.add(record.value());
-                }
-                return values.size() >= 2 * RECORDS;
-              });
+          .until(() -> {
+            for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(500))) {
+              values.add(record.value());
+            }
+            return values.size() >= 2 * RECORDS;
+          });
     }
     return values;
   }

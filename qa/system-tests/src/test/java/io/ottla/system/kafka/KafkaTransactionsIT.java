@@ -364,11 +364,10 @@ class KafkaTransactionsIT {
           .isEqualTo(1);
       consumer.unsubscribe();
       await().until(() -> !api.get("/group/" + name).body().toString().contains(member.memberId()));
-      assertThatThrownBy(
-              () ->
-                  beginAndSend(producer, 4)
-                      .sendOffsetsToTransaction(
-                          Map.of(firstPartition, new OffsetAndMetadata(3)), member))
+      assertThatThrownBy(() ->
+              beginAndSend(producer, 4)
+                  .sendOffsetsToTransaction(
+                      Map.of(firstPartition, new OffsetAndMetadata(3)), member))
           .isInstanceOf(CommitFailedException.class);
       producer.abortTransaction();
     }

@@ -111,14 +111,13 @@ class ManyTransactionalIdsIT {
           int subtask = i;
           int number = checkpoint;
           results.add(
-              executor.submit(
-                  () -> {
-                    subtasks.get(subtask).init("job-" + subtask + "-" + number);
-                    if (number % CHECKPOINTS_PER_WRITE == 0) {
-                      subtasks.get(subtask).writeAndCommit(subtask % 3);
-                    }
-                    return null;
-                  }));
+              executor.submit(() -> {
+                subtasks.get(subtask).init("job-" + subtask + "-" + number);
+                if (number % CHECKPOINTS_PER_WRITE == 0) {
+                  subtasks.get(subtask).writeAndCommit(subtask % 3);
+                }
+                return null;
+              }));
         }
         for (Future<?> result : results) {
           result.get();

@@ -221,16 +221,15 @@ final class Bystander implements AutoCloseable {
     await()
         .atMost(SecuredServer.TIMEOUT)
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              read.call()
-                  .get("events")
-                  .valueStream()
-                  .map(event -> event.get("value").asString())
-                  .filter(value -> value.startsWith(name + "/"))
-                  .forEach(values::add);
-              return values.size() >= count;
-            });
+        .until(() -> {
+          read.call()
+              .get("events")
+              .valueStream()
+              .map(event -> event.get("value").asString())
+              .filter(value -> value.startsWith(name + "/"))
+              .forEach(values::add);
+          return values.size() >= count;
+        });
     return values;
   }
 

@@ -187,9 +187,8 @@ final class SecuredServer implements AutoCloseable {
   private static LongStream samples(String metrics, String name, StateKind kind) {
     return metrics
         .lines()
-        .filter(
-            line ->
-                line.startsWith(name + "{") && line.contains("kind=\"" + kind.publicName() + "\""))
+        .filter(line ->
+            line.startsWith(name + "{") && line.contains("kind=\"" + kind.publicName() + "\""))
         .sorted()
         .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))));
   }

@@ -60,10 +60,9 @@ final class FilteredReadFeature extends Feature {
     for (String value : List.of("another", "b")) {
       topic.publish(topic.event(value).put("key", value).put("partition", topic.lastPartition()));
     }
-    eventually(
-        () ->
-            assertThat(valuesOf(admin.ok("GET /events?consumer_id=" + consumerId)))
-                .containsExactly("b"));
+    eventually(() ->
+        assertThat(valuesOf(admin.ok("GET /events?consumer_id=" + consumerId)))
+            .containsExactly("b"));
   }
 
   private void consumerKeepsFilter() throws Exception {

@@ -86,9 +86,8 @@ abstract class KafkaTransactionFeature extends Feature {
 
   /** Waits until the outcome of the last transaction has reached partition 0. */
   static void awaitStable(TestTopic target) {
-    eventually(
-        () ->
-            assertThat(target.offset("last_stable_offset")).isEqualTo(target.offset("end_offset")));
+    eventually(() ->
+        assertThat(target.offset("last_stable_offset")).isEqualTo(target.offset("end_offset")));
   }
 
   /** Checks the committed values of partition 0 over both protocols. */
@@ -100,13 +99,12 @@ abstract class KafkaTransactionFeature extends Feature {
     List<String> consumed = new ArrayList<>();
     consumer.assign(List.of(partition));
     consumer.seek(partition, topic.offset("start_offset"));
-    eventually(
-        () -> {
-          consumer
-              .poll(Duration.ofMillis(50))
-              .forEach(record -> consumed.add(Api.parse(record.value()).asString()));
-          assertThat(consumer.position(partition)).isGreaterThanOrEqualTo(lastStableOffset);
-        });
+    eventually(() -> {
+      consumer
+          .poll(Duration.ofMillis(50))
+          .forEach(record -> consumed.add(Api.parse(record.value()).asString()));
+      assertThat(consumer.position(partition)).isGreaterThanOrEqualTo(lastStableOffset);
+    });
     assertThat(consumed).as("over the Kafka protocol").containsExactly(expected);
   }
 

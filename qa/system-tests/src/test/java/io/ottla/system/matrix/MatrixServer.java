@@ -183,13 +183,12 @@ final class MatrixServer implements AutoCloseable {
   }
 
   private void awaitReady() {
-    eventually(
-        () -> {
-          admin.ok("GET /health/ready?scope=node");
-          assertThat(admin.ok("GET /cluster/main").required("brokers").valueStream())
-              .extracting(broker -> broker.required("state").asString())
-              .containsOnly("running");
-        });
+    eventually(() -> {
+      admin.ok("GET /health/ready?scope=node");
+      assertThat(admin.ok("GET /cluster/main").required("brokers").valueStream())
+          .extracting(broker -> broker.required("state").asString())
+          .containsOnly("running");
+    });
   }
 
   @Override

@@ -101,9 +101,8 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
 
     assertThat(output.read()).containsExactly("open");
     var committed = consumer.committed(offsets.keySet());
-    offsets.forEach(
-        (partition, sent) ->
-            assertThat(committed.get(partition).offset()).isEqualTo(sent.offset()));
+    offsets.forEach((partition, sent) ->
+        assertThat(committed.get(partition).offset()).isEqualTo(sent.offset()));
   }
 
   private void commitUnblocksReaders() throws Exception {

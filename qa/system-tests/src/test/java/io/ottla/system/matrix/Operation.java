@@ -80,10 +80,9 @@ enum Operation {
 
   private static void awaitRetention(TestTopic topic) throws Exception {
     if (topic.lastChange().status() == 200) {
-      eventually(
-          () ->
-              assertThat(topic.offset("start_offset"))
-                  .isGreaterThanOrEqualTo(topic.offset("last_stable_offset")));
+      eventually(() ->
+          assertThat(topic.offset("start_offset"))
+              .isGreaterThanOrEqualTo(topic.offset("last_stable_offset")));
       topic.alter("{'retention_hours':168}").expect(200);
     }
   }

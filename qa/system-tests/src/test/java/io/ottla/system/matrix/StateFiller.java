@@ -83,11 +83,10 @@ final class StateFiller {
       for (int thread = 0; thread < THREADS; thread++) {
         int partition = thread % MatrixServer.BROKERS;
         results.add(
-            executor.submit(
-                () -> {
-                  step.run(partition);
-                  return null;
-                }));
+            executor.submit(() -> {
+              step.run(partition);
+              return null;
+            }));
       }
       for (Future<?> result : results) {
         result.get();

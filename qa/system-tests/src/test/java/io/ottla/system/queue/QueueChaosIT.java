@@ -225,10 +225,9 @@ class QueueChaosIT {
     for (; !isDraining; events += 10) {
       var batch =
           IntStream.range(events, events + 10)
-              .mapToObj(
-                  n ->
-                      "{'id':'%d','key':'%d','value':%d,'delay_ms':%d}"
-                          .formatted(n, n / 10, n, n % 7 == 0 ? 500 : 0));
+              .mapToObj(n ->
+                  "{'id':'%d','key':'%d','value':%d,'delay_ms':%d}"
+                      .formatted(n, n / 10, n, n % 7 == 0 ? 500 : 0));
       sendWithRetries(urls, "/events?topic=t", "{'events':" + batch.toList() + "}");
       LoadPause.pause(Duration.ofMillis(50));
     }
@@ -271,15 +270,14 @@ class QueueChaosIT {
           response
               .get("events")
               .valueStream()
-              .map(
-                  event ->
-                      new ObservedDelivery(
-                          event.get("value").asInt(),
-                          event.get("delivery").asInt(),
-                          requestedMs,
-                          receivedMs,
-                          heldUntilMs,
-                          ObservedDelivery.NEVER))
+              .map(event ->
+                  new ObservedDelivery(
+                      event.get("value").asInt(),
+                      event.get("delivery").asInt(),
+                      requestedMs,
+                      receivedMs,
+                      heldUntilMs,
+                      ObservedDelivery.NEVER))
               .toList();
       httpDeliveries.addAndGet(deliveries.size());
       pendingAccepts = action.equals("accept") ? deliveries : List.of();
@@ -346,10 +344,8 @@ class QueueChaosIT {
       LoadPause.pause(Duration.ofMillis(LEASE_MS + 500));
     }
     if (survives) {
-      records.forEach(
-          record ->
-              consumer.acknowledge(
-                  record, accepts ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE));
+      records.forEach(record ->
+          consumer.acknowledge(record, accepts ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE));
       var results = consumer.commitSync(Duration.ofSeconds(5)).values();
       boolean isConfirmed =
           results.size() == records.partitions().size()

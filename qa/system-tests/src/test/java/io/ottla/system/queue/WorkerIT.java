@@ -49,21 +49,16 @@ class WorkerIT {
       }
       OttlaWorker worker = OttlaWorker.of(url, "workers").concurrency(2);
 
-      worker.run(
-          job -> {
-            deliveredValues.add(job.event().valueText());
-            if (deliveredValues.size() <= 2) {
-              throw job.event().offset() == 0
-                  ? new OttlaWorker.Rejected("never")
-                  : new IOException();
-            }
-            worker.close();
-            awaitRenewal(admin, JobSelector.at("worked", job.event().partition(), 1));
-            deliveredValues.addAll(
-                api.post("/queue/workers/take", Api.object())
-                    .expect(200)
-                    .findValuesAsString("value"));
-          });
+      worker.run(job -> {
+        deliveredValues.add(job.event().valueText());
+        if (deliveredValues.size() <= 2) {
+          throw job.event().offset() == 0 ? new OttlaWorker.Rejected("never") : new IOException();
+        }
+        worker.close();
+        awaitRenewal(admin, JobSelector.at("worked", job.event().partition(), 1));
+        deliveredValues.addAll(
+            api.post("/queue/workers/take", Api.object()).expect(200).findValuesAsString("value"));
+      });
 
       assertThat(deliveredValues).containsExactly("0", "1", "1");
       assertThat(admin.describeQueue(null, "workers").json())

@@ -200,11 +200,10 @@ final class Load implements AutoCloseable {
       Writer writer = selected.get(i);
       int target = targets.get(i);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(writer.lastAcked())
-                      .as("writer %d; rejections: %s", writers.indexOf(writer), rejections)
-                      .hasValueGreaterThanOrEqualTo(target));
+          .untilAsserted(() ->
+              assertThat(writer.lastAcked())
+                  .as("writer %d; rejections: %s", writers.indexOf(writer), rejections)
+                  .hasValueGreaterThanOrEqualTo(target));
     }
   }
 
@@ -258,19 +257,17 @@ final class Load implements AutoCloseable {
   private List<Event> read(String topic) {
     for (Machine machine : machines.running()) {
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(machine.api().text("/metrics").lines())
-                      .filteredOn(line -> line.startsWith("ottla_transaction_outbox_pending_bytes"))
-                      .allMatch(line -> line.matches(".* 0(\\.0)?")));
+          .untilAsserted(() ->
+              assertThat(machine.api().text("/metrics").lines())
+                  .filteredOn(line -> line.startsWith("ottla_transaction_outbox_pending_bytes"))
+                  .allMatch(line -> line.matches(".* 0(\\.0)?")));
     }
     List<Event> events = new ArrayList<>();
     await()
         .ignoreExceptionsInstanceOf(IOException.class) // A partition may be changing its leader.
         .until(() -> TopicReader.readAll(machines.api(), topic), _ -> true)
-        .forEach(
-            (partition, values) ->
-                values.values().forEach(value -> events.add(new Event(partition, value))));
+        .forEach((partition, values) ->
+            values.values().forEach(value -> events.add(new Event(partition, value))));
     return events;
   }
 

@@ -86,11 +86,10 @@ final class Machine implements AutoCloseable {
     await(this + path)
         .failFast(this + " has exited", () -> !isRunning())
         .ignoreExceptionsInstanceOf(IOException.class)
-        .untilAsserted(
-            () -> {
-              Api.Reply reply = api.get(path);
-              assertThat(reply.status()).as("%s", reply).isEqualTo(200);
-            });
+        .untilAsserted(() -> {
+          Api.Reply reply = api.get(path);
+          assertThat(reply.status()).as("%s", reply).isEqualTo(200);
+        });
   }
 
   /** Returns how many lines of the server's log contain a text, in all of its runs. */

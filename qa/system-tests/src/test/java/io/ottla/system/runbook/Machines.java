@@ -170,21 +170,20 @@ final class Machines implements AutoCloseable {
     running().forEach(Machine::awaitReady);
     await()
         .ignoreExceptionsInstanceOf(IOException.class)
-        .untilAsserted(
-            () -> {
-              if (running().size() > 1) {
-                JsonNode nodes = api().get("/node").expect(200);
-                assertThat(nodes.required("moves")).as("%s", nodes).isEmpty();
-                assertThat(nodes.required("nodes"))
-                    .hasSameSizeAs(running())
-                    .allMatch(node -> node.required("state").asString().equals("up"))
-                    .anyMatch(node -> node.required("controller").asBoolean());
-              }
-              JsonNode check = api().get("/cluster/main/check").expect(200);
-              assertThat(List.of(check.required("equal"), check.required("complete")))
-                  .as("%s", check)
-                  .allMatch(JsonNode::asBoolean);
-            });
+        .untilAsserted(() -> {
+          if (running().size() > 1) {
+            JsonNode nodes = api().get("/node").expect(200);
+            assertThat(nodes.required("moves")).as("%s", nodes).isEmpty();
+            assertThat(nodes.required("nodes"))
+                .hasSameSizeAs(running())
+                .allMatch(node -> node.required("state").asString().equals("up"))
+                .anyMatch(node -> node.required("controller").asBoolean());
+          }
+          JsonNode check = api().get("/cluster/main/check").expect(200);
+          assertThat(List.of(check.required("equal"), check.required("complete")))
+              .as("%s", check)
+              .allMatch(JsonNode::asBoolean);
+        });
   }
 
   @Override

@@ -57,11 +57,10 @@ class RewindRunbookIT {
         .allSatisfy(output -> assertThat(output).contains("as of " + time, "lost events: unknown"));
     assertThat(load.findLost(Load.TOPIC))
         .isNotEmpty()
-        .allSatisfy(
-            (event, ackTime) -> {
-              assertThat(backedUp).doesNotContain(event);
-              assertThat(ackTime).isAfterOrEqualTo(Instant.parse(time));
-            });
+        .allSatisfy((event, ackTime) -> {
+          assertThat(backedUp).doesNotContain(event);
+          assertThat(ackTime).isAfterOrEqualTo(Instant.parse(time));
+        });
     assertThat(load.rejections())
         .as("the topic never seems absent")
         .noneMatch(reply -> reply.status() == 404);

@@ -445,11 +445,10 @@ class RunbookIT {
     Instant restorePoint = firstTimeIn(report);
     assertThat(load.findLost(Load.TOPIC))
         .isNotEmpty()
-        .allSatisfy(
-            (event, ackTime) -> {
-              assertThat(backedUp).doesNotContain(event);
-              assertThat(ackTime).isAfterOrEqualTo(restorePoint);
-            });
+        .allSatisfy((event, ackTime) -> {
+          assertThat(backedUp).doesNotContain(event);
+          assertThat(ackTime).isAfterOrEqualTo(restorePoint);
+        });
     load.assertResentRequestsAreStored();
     machines.ottla("ottla backup now");
     machines.ottla("ottla backup status");

@@ -56,15 +56,13 @@ public final class ApiDescription {
     description
         .root
         .required("paths")
-        .forEachEntry(
-            (path, pathItem) ->
-                pathItem.forEachEntry(
-                    (method, operation) -> {
-                      if (METHODS.contains(method)) {
-                        description.operations.add(
-                            description.parseOperation(method, path, pathItem, operation));
-                      }
-                    }));
+        .forEachEntry((path, pathItem) ->
+            pathItem.forEachEntry((method, operation) -> {
+              if (METHODS.contains(method)) {
+                description.operations.add(
+                    description.parseOperation(method, path, pathItem, operation));
+              }
+            }));
     return description;
   }
 
@@ -134,12 +132,11 @@ public final class ApiDescription {
     }
     JsonNode target = resolve(root.requiredAt(reference.asString().substring(1)));
     ObjectNode merged = ((ObjectNode) target).deepCopy();
-    node.forEachEntry(
-        (name, member) -> {
-          if (!name.equals("$ref")) {
-            merged.set(name, member);
-          }
-        });
+    node.forEachEntry((name, member) -> {
+      if (!name.equals("$ref")) {
+        merged.set(name, member);
+      }
+    });
     return merged;
   }
 }

@@ -133,9 +133,8 @@ public final class RequestGenerator {
       schema.path("required").forEach(name -> required.add(name.asString()));
       schema
           .required("properties")
-          .forEachEntry(
-              (name, member) ->
-                  specs.add(new FieldSpec(Location.BODY, name, required.contains(name), member)));
+          .forEachEntry((name, member) ->
+              specs.add(new FieldSpec(Location.BODY, name, required.contains(name), member)));
     }
     return specs;
   }

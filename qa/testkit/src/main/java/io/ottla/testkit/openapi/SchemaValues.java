@@ -96,14 +96,13 @@ final class SchemaValues {
     List<JsonNode> objects = new ArrayList<>(List.of(minimal));
     schema
         .path("properties")
-        .forEachEntry(
-            (name, member) -> {
-              if (!minimal.has(name)) {
-                allowed(member).stream()
-                    .limit(1)
-                    .forEach(value -> objects.add(minimal.deepCopy().set(name, value)));
-              }
-            });
+        .forEachEntry((name, member) -> {
+          if (!minimal.has(name)) {
+            allowed(member).stream()
+                .limit(1)
+                .forEach(value -> objects.add(minimal.deepCopy().set(name, value)));
+          }
+        });
     if (schema.path("additionalProperties").isObject()) {
       for (JsonNode value : allowed(schema.get("additionalProperties"))) {
         objects.add(minimal.deepCopy().set("other", value));
@@ -199,11 +198,10 @@ final class SchemaValues {
     }
     schema
         .path("properties")
-        .forEachEntry(
-            (name, member) ->
-                forbidden(member).stream()
-                    .limit(1)
-                    .forEach(value -> objects.add(minimal.deepCopy().set(name, value))));
+        .forEachEntry((name, member) ->
+            forbidden(member).stream()
+                .limit(1)
+                .forEach(value -> objects.add(minimal.deepCopy().set(name, value))));
     JsonNode additionalProperties = schema.path("additionalProperties");
     if (additionalProperties.isBoolean() && !additionalProperties.asBoolean()) {
       objects.add(minimal.deepCopy().put("no_such_member", 1));

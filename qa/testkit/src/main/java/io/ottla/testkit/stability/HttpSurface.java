@@ -78,9 +78,8 @@ public final class HttpSurface {
     }
     response
         .path("headers")
-        .forEachEntry(
-            (name, header) ->
-                addBody(subject + " header " + name, api.resolve(header), Direction.RESPONSE));
+        .forEachEntry((name, header) ->
+            addBody(subject + " header " + name, api.resolve(header), Direction.RESPONSE));
     response
         .path("content")
         .forEachEntry((type, body) -> addBody(subject + " " + type, body, Direction.RESPONSE));

@@ -67,16 +67,15 @@ public final class ScriptSurface {
     }
     Set<String> modules = new HashSet<>(find("export (?:type )?\\* from '\\./(.*)\\.js'", entry));
     modules.addAll(Set.of("ottla", "testing"));
-    sources.forEach(
-        (file, source) -> {
-          String code =
-              withLevels(source.replaceAll("(?m)(^| )// .*", ""), "(?s)/\\*\\*.*?\\*/\\s*", "");
-          for (String block : blocks(code, "")) {
-            if (block.matches("(?s)(@@\\w+ )?export (?!(type )?[{*]).*")) {
-              library.addDeclaration(block, modules.contains(file.replace(".ts", "")));
-            }
-          }
-        });
+    sources.forEach((file, source) -> {
+      String code =
+          withLevels(source.replaceAll("(?m)(^| )// .*", ""), "(?s)/\\*\\*.*?\\*/\\s*", "");
+      for (String block : blocks(code, "")) {
+        if (block.matches("(?s)(@@\\w+ )?export (?!(type )?[{*]).*")) {
+          library.addDeclaration(block, modules.contains(file.replace(".ts", "")));
+        }
+      }
+    });
     library.finish();
   }
 
@@ -85,19 +84,17 @@ public final class ScriptSurface {
     ScriptSurface library = new ScriptSurface(surface, "python", "    ");
     library.exported.addAll(find("\"(\\w+)\"[,\\]]", sources.get("__init__.py")));
     library.exported.removeIf(name -> sources.containsKey(name + ".py"));
-    sources.forEach(
-        (file, source) -> {
-          String code = EXPERIMENTAL_PARAMETER.matcher(source).replaceAll("");
-          code = withLevels(code, "(?s)\\s*\"\"\".*?\"\"\"", " ");
-          code = withLevels(code, "#: .*\\s*", "").replaceAll("(?m)(^| )# .*", "");
-          code =
-              code.replaceAll("@(property|static)\\w*\\s+", "$1 ").replaceAll("(?m)^ *@\\w.*", "");
-          for (String block : blocks(code, "")) {
-            if (block.matches("(?s)(@@\\w+ )?(class |def |async def |\\w+(: \\w+)? = ).*")) {
-              library.addDeclaration(block, !file.startsWith("_"));
-            }
-          }
-        });
+    sources.forEach((file, source) -> {
+      String code = EXPERIMENTAL_PARAMETER.matcher(source).replaceAll("");
+      code = withLevels(code, "(?s)\\s*\"\"\".*?\"\"\"", " ");
+      code = withLevels(code, "#: .*\\s*", "").replaceAll("(?m)(^| )# .*", "");
+      code = code.replaceAll("@(property|static)\\w*\\s+", "$1 ").replaceAll("(?m)^ *@\\w.*", "");
+      for (String block : blocks(code, "")) {
+        if (block.matches("(?s)(@@\\w+ )?(class |def |async def |\\w+(: \\w+)? = ).*")) {
+          library.addDeclaration(block, !file.startsWith("_"));
+        }
+      }
+    });
     library.finish();
   }
 
@@ -225,13 +222,12 @@ public final class ScriptSurface {
   private static String withLevels(String source, String comment, String prefix) {
     return Pattern.compile(comment)
         .matcher(source)
-        .replaceAll(
-            match ->
-                TAG.matcher(match.group())
-                    .results()
-                    .map(tag -> prefix + "@@" + tag.group(1) + " ")
-                    .findFirst()
-                    .orElse(""));
+        .replaceAll(match ->
+            TAG.matcher(match.group())
+                .results()
+                .map(tag -> prefix + "@@" + tag.group(1) + " ")
+                .findFirst()
+                .orElse(""));
   }
 
   private static @Nullable String level(String code) {

@@ -60,13 +60,12 @@ final class MultiNodeLoad implements AutoCloseable {
     this.urls = urls;
     this.batchSize = batchSize;
     this.kafkaProducer =
-        bootstrap.map(
-            address ->
-                new KafkaProducer<>(
-                    Map.<String, Object>of(
-                        "bootstrap.servers", address, "batch.size", 65_536, "linger.ms", 5),
-                    new ByteArraySerializer(),
-                    new ByteArraySerializer()));
+        bootstrap.map(address ->
+            new KafkaProducer<>(
+                Map.<String, Object>of(
+                    "bootstrap.servers", address, "batch.size", 65_536, "linger.ms", 5),
+                new ByteArraySerializer(),
+                new ByteArraySerializer()));
     IntStream.range(0, partitions)
         .forEach(partition -> senders.add(Thread.startVirtualThread(() -> runSender(partition))));
   }
@@ -104,10 +103,9 @@ final class MultiNodeLoad implements AutoCloseable {
             .getBytes(StandardCharsets.UTF_8);
     List<ProducerRecord<byte[], byte[]>> records =
         values.stream()
-            .map(
-                value ->
-                    new ProducerRecord<byte[], byte[]>(
-                        TOPIC, partition, null, value.getBytes(StandardCharsets.UTF_8)))
+            .map(value ->
+                new ProducerRecord<byte[], byte[]>(
+                    TOPIC, partition, null, value.getBytes(StandardCharsets.UTF_8)))
             .toList();
     Map<URI, RawConnection> connections = new HashMap<>();
     long dueNanos = System.nanoTime();

@@ -117,15 +117,14 @@ public final class NodesBench implements Callable<Integer> {
     Phaser barrier = new Phaser(sizes.size());
     List<Callable<Void>> deployments = new ArrayList<>();
     for (int count : sizes) {
-      deployments.add(
-          () -> {
-            try {
-              deployAndMeasure(count, barrier);
-              return null;
-            } finally {
-              barrier.arriveAndDeregister();
-            }
-          });
+      deployments.add(() -> {
+        try {
+          deployAndMeasure(count, barrier);
+          return null;
+        } finally {
+          barrier.arriveAndDeregister();
+        }
+      });
     }
     try (ExecutorService executor = Executors.newCachedThreadPool()) {
       for (Future<Void> future : executor.invokeAll(deployments)) {
@@ -249,12 +248,11 @@ public final class NodesBench implements Callable<Integer> {
 
   private static List<Long> cpuNanos(LocalNodes nodes) {
     return nodes.all().stream()
-        .map(
-            node ->
-                ProcessHandle.of(node.pid())
-                    .flatMap(process -> process.info().totalCpuDuration())
-                    .orElseThrow()
-                    .toNanos())
+        .map(node ->
+            ProcessHandle.of(node.pid())
+                .flatMap(process -> process.info().totalCpuDuration())
+                .orElseThrow()
+                .toNanos())
         .toList();
   }
 

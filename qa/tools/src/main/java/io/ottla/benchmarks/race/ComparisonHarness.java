@@ -92,9 +92,8 @@ final class ComparisonHarness {
     metrics.put(Metric.AGE, system.age().toMillis() / 1e3);
     Results.append(resultsFile, scenarioName, system.entrant(), metrics);
     StringJoiner line = new StringJoiner(" ", system.entrant() + " " + scenarioName + ": ", "");
-    metrics.forEach(
-        (metric, value) ->
-            line.add(metric.name().toLowerCase(Locale.ROOT) + "=" + Report.format(value)));
+    metrics.forEach((metric, value) ->
+        line.add(metric.name().toLowerCase(Locale.ROOT) + "=" + Report.format(value)));
     System.err.println(line);
   }
 

@@ -92,12 +92,11 @@ record ManyPartitionsScenario() implements ComparisonScenario {
       Producer<byte[], byte[]> producer, Map<String, Integer> topics, long expectedOffset)
       throws IOException, InterruptedException {
     List<Future<RecordMetadata>> writes = new ArrayList<>();
-    topics.forEach(
-        (topic, partitions) -> {
-          for (int partition = 0; partition < partitions; partition++) {
-            writes.add(producer.send(new ProducerRecord<>(topic, partition, null, new byte[1])));
-          }
-        });
+    topics.forEach((topic, partitions) -> {
+      for (int partition = 0; partition < partitions; partition++) {
+        writes.add(producer.send(new ProducerRecord<>(topic, partition, null, new byte[1])));
+      }
+    });
     try {
       for (Future<RecordMetadata> write : writes) {
         if (write.get().offset() != expectedOffset) {

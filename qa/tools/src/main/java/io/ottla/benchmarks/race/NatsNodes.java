@@ -169,13 +169,12 @@ final class NatsNodes extends SystemUnderTest implements JobQueues {
       } catch (JetStreamApiException e) {
         throw new IOException(e);
       }
-      workers.repeat(
-          () -> {
-            for (Message job : subscription.fetch(1, POLL_TIMEOUT)) {
-              workers.handle(new String(job.getData(), StandardCharsets.UTF_8));
-              job.ackSync(Await.TIMEOUT);
-            }
-          });
+      workers.repeat(() -> {
+        for (Message job : subscription.fetch(1, POLL_TIMEOUT)) {
+          workers.handle(new String(job.getData(), StandardCharsets.UTF_8));
+          job.ackSync(Await.TIMEOUT);
+        }
+      });
     }
   }
 }

@@ -58,13 +58,12 @@ record OttlaCounters(double proposals, Map<String, Double> calls) {
   String describeSince(OttlaCounters before, int records) {
     StringJoiner line = new StringJoiner(" ");
     line.add("  per record: proposals=%.2f".formatted((proposals - before.proposals) / records));
-    calls.forEach(
-        (kind, count) -> {
-          double perRecord = (count - before.calls.getOrDefault(kind, 0.0)) / records;
-          if (perRecord >= 0.01) {
-            line.add("%s=%.2f".formatted(kind, perRecord));
-          }
-        });
+    calls.forEach((kind, count) -> {
+      double perRecord = (count - before.calls.getOrDefault(kind, 0.0)) / records;
+      if (perRecord >= 0.01) {
+        line.add("%s=%.2f".formatted(kind, perRecord));
+      }
+    });
     return line.toString();
   }
 }

@@ -49,19 +49,18 @@ final class PlainSender implements RecordSender {
     String text = new String(value, StandardCharsets.UTF_8);
     String key = hasKeys ? ",\"key\":\"" + sentCount++ + '"' : "";
     String body = "{\"topic\":\"" + topic + '"' + key + ",\"value\":" + text + "}";
-    threads.execute(
-        () -> {
-          PlainClient client = idleClients.removeFirst();
-          try {
-            client.send("POST /events", body);
-            onStored.accept(text);
-            completion.accept(null);
-          } catch (IOException e) {
-            completion.accept(e);
-          } finally {
-            idleClients.addLast(client);
-          }
-        });
+    threads.execute(() -> {
+      PlainClient client = idleClients.removeFirst();
+      try {
+        client.send("POST /events", body);
+        onStored.accept(text);
+        completion.accept(null);
+      } catch (IOException e) {
+        completion.accept(e);
+      } finally {
+        idleClients.addLast(client);
+      }
+    });
   }
 
   @Override

@@ -213,16 +213,15 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
     }
     for (int i = 0; i < count; i++) {
       AtomicLong heldId = new AtomicLong();
-      workers.repeat(
-          () -> {
-            Optional<Job> job = ackAndTake(pool, heldId.get());
-            heldId.set(job.map(Job::id).orElse(0L));
-            if (job.isPresent()) {
-              workers.handle(job.get().body());
-            } else {
-              var _ = notifications.tryAcquire(1, TimeUnit.SECONDS);
-            }
-          });
+      workers.repeat(() -> {
+        Optional<Job> job = ackAndTake(pool, heldId.get());
+        heldId.set(job.map(Job::id).orElse(0L));
+        if (job.isPresent()) {
+          workers.handle(job.get().body());
+        } else {
+          var _ = notifications.tryAcquire(1, TimeUnit.SECONDS);
+        }
+      });
     }
   }
 

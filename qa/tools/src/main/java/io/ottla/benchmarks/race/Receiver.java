@@ -117,12 +117,11 @@ enum Receiver {
   static void startConsumers(SystemUnderTest system, String topic, int count, Workers workers) {
     for (int i = 0; i < count; i++) {
       var consumer = workers.own(system.openConsumer(topic));
-      workers.repeat(
-          () -> {
-            for (var record : consumer.poll(MAX_WAIT)) {
-              workers.handle(new String(record.value(), StandardCharsets.UTF_8));
-            }
-          });
+      workers.repeat(() -> {
+        for (var record : consumer.poll(MAX_WAIT)) {
+          workers.handle(new String(record.value(), StandardCharsets.UTF_8));
+        }
+      });
     }
   }
 

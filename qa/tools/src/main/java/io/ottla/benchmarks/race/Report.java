@@ -44,17 +44,16 @@ final class Report {
           .add(sample.metric());
     }
     StringBuilder out = new StringBuilder(results.description()).append('\n');
-    scenarios.forEach(
-        (scenario, metrics) -> {
-          out.append('\n').append(row(scenario, entrants.stream().map(Entrant::toString)));
-          for (Metric metric : metrics) {
-            out.append(
-                row(
-                    "  " + metric.title(),
-                    entrants.stream()
-                        .map(entrant -> meanAndRange(results.rounds(scenario, entrant, metric)))));
-          }
-        });
+    scenarios.forEach((scenario, metrics) -> {
+      out.append('\n').append(row(scenario, entrants.stream().map(Entrant::toString)));
+      for (Metric metric : metrics) {
+        out.append(
+            row(
+                "  " + metric.title(),
+                entrants.stream()
+                    .map(entrant -> meanAndRange(results.rounds(scenario, entrant, metric)))));
+      }
+    });
     return out.toString();
   }
 

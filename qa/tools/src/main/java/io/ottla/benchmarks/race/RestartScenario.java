@@ -14,15 +14,13 @@ record RestartScenario() implements ComparisonScenario {
   public void run(ComparisonHarness harness) throws IOException, InterruptedException {
     SystemUnderTest system = harness.system();
     String topic = ProducerScenario.ensureTopic(system, SystemUnderTest.BROKERS);
-    harness.measure(
-        _ -> {
-          system.stop();
-          system.launch();
-          Map<Metric, Double> metrics =
-              new WriteProbe(system, topic, 0).awaitWrites(system.nodes());
-          system.awaitReady();
-          system.topics().awaitInSync(topic);
-          return metrics;
-        });
+    harness.measure(_ -> {
+      system.stop();
+      system.launch();
+      Map<Metric, Double> metrics = new WriteProbe(system, topic, 0).awaitWrites(system.nodes());
+      system.awaitReady();
+      system.topics().awaitInSync(topic);
+      return metrics;
+    });
   }
 }

@@ -33,11 +33,10 @@ record Results(String description, List<Sample> samples, List<String> failures) 
   static void append(Path file, String scenario, Entrant entrant, Map<Metric, Double> metrics)
       throws IOException {
     List<String> lines = new ArrayList<>();
-    metrics.forEach(
-        (metric, value) ->
-            lines.add(
-                String.format(
-                    Locale.ROOT, "%s\t%s\t%s\t%.3f", scenario, entrant.name(), metric, value)));
+    metrics.forEach((metric, value) ->
+        lines.add(
+            String.format(
+                Locale.ROOT, "%s\t%s\t%s\t%.3f", scenario, entrant.name(), metric, value)));
     Files.write(file, lines, StandardOpenOption.APPEND);
   }
 
@@ -72,11 +71,10 @@ record Results(String description, List<Sample> samples, List<String> failures) 
 
   DoubleSummaryStatistics rounds(String scenario, Entrant entrant, Metric metric) {
     return samples.stream()
-        .filter(
-            sample ->
-                sample.scenario.equals(scenario)
-                    && sample.entrant == entrant
-                    && sample.metric == metric)
+        .filter(sample ->
+            sample.scenario.equals(scenario)
+                && sample.entrant == entrant
+                && sample.metric == metric)
         .mapToDouble(Sample::value)
         .summaryStatistics();
   }

@@ -52,10 +52,9 @@ record TopicAdmin(String bootstrapServers) {
           "the replicas of " + topic + " are in sync",
           () ->
               describe(admin, topic).stream()
-                  .allMatch(
-                      partition ->
-                          partition.leader() != null
-                              && partition.isr().size() == SystemUnderTest.BROKERS));
+                  .allMatch(partition ->
+                      partition.leader() != null
+                          && partition.isr().size() == SystemUnderTest.BROKERS));
     }
   }
 

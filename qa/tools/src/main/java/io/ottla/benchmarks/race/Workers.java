@@ -34,16 +34,15 @@ final class Workers implements AutoCloseable {
 
   /** Repeats a step on a new thread, until it fails or the workers are closed. */
   void repeat(Step step) {
-    threads.execute(
-        () -> {
-          try {
-            while (!closed) {
-              step.run();
-            }
-          } catch (Exception e) {
-            firstFailure.compareAndSet(null, e);
-          }
-        });
+    threads.execute(() -> {
+      try {
+        while (!closed) {
+          step.run();
+        }
+      } catch (Exception e) {
+        firstFailure.compareAndSet(null, e);
+      }
+    });
   }
 
   /** Registers something to close before the threads are awaited, since they end only then. */

@@ -51,14 +51,12 @@ record WriteProbe(SystemUnderTest system, String topic, int partition) {
     try (ExecutorService attempts = Executors.newVirtualThreadPerTaskExecutor()) {
       while (!pending.isEmpty() && System.nanoTime() - startNanos < Await.TIMEOUT.toNanos()) {
         for (int node : nodes) {
-          pending.forEach(
-              (metric, write) ->
-                  attempts.execute(
-                      () -> {
-                        if (write.test(node)) {
-                          elapsedMs.putIfAbsent(metric, (System.nanoTime() - startNanos) / 1e6);
-                        }
-                      }));
+          pending.forEach((metric, write) ->
+              attempts.execute(() -> {
+                if (write.test(node)) {
+                  elapsedMs.putIfAbsent(metric, (System.nanoTime() - startNanos) / 1e6);
+                }
+              }));
         }
         Thread.sleep(INTERVAL);
         pending.keySet().removeAll(elapsedMs.keySet());

@@ -202,11 +202,8 @@ public final class CombinedScenario {
     Map<Feature, Long> before = coverage.snapshot();
     await(() -> missingSince(before, PUBLISHING, Anomaly.NOT_RECOVERED));
     List<Event> jobs = ledger.committedJobs();
-    await(
-        () ->
-            ledger.undelivered(jobs).stream()
-                .map(line -> new Violation(Anomaly.STALL, line))
-                .toList());
+    await(() ->
+        ledger.undelivered(jobs).stream().map(line -> new Violation(Anomaly.STALL, line)).toList());
     await(() -> missingSince(before, PROCESSING, Anomaly.STALL));
     Run.print(
         "%s: %s after %.1f s, at %,d jobs",

@@ -95,11 +95,10 @@ record FinalState(List<Observation> log, Map<Subscriber, QueueState> queues) {
     checkWrites(ledger, violations);
     List<Event> jobs = ledger.committedJobs();
     ledger.undelivered(jobs).forEach(line -> violations.add(new Violation(Anomaly.STALL, line)));
-    queues.forEach(
-        (queue, state) -> {
-          checkCounts(queue, state, jobs.size(), violations);
-          checkDeadLetters(queue, state, ledger, violations);
-        });
+    queues.forEach((queue, state) -> {
+      checkCounts(queue, state, jobs.size(), violations);
+      checkDeadLetters(queue, state, ledger, violations);
+    });
     for (Subscriber subscriber : Subscriber.values()) {
       if (subscriber.isTransactional()) {
         checkExactlyOnce(subscriber, ledger, violations);

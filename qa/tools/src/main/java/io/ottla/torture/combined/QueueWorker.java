@@ -85,9 +85,8 @@ final class QueueWorker implements Client {
     JsonNode response =
         context
             .http
-            .send(
-                node ->
-                    node.post(path + "/take", take.put("first_attempt", isFirst.getAndSet(false))))
+            .send(node ->
+                node.post(path + "/take", take.put("first_attempt", isFirst.getAndSet(false))))
             .expect(200);
     if (response.required("lost").isEmpty()) {
       accepted.values().forEach(job -> context.ledger.recordAccepted(queue, job.name()));

@@ -89,9 +89,8 @@ record RestoredState(
                 Anomaly.CAUSAL_GAP, write + " is missing, unlike a write sent at " + lastSentAtMs));
       }
     }
-    committedOffsets.forEach(
-        (group, offsets) ->
-            checkOffsets(group, offsets, inputs(group, stored, violations), violations));
+    committedOffsets.forEach((group, offsets) ->
+        checkOffsets(group, offsets, inputs(group, stored, violations), violations));
     int processed = inputs(Subscriber.UNORDERED_QUEUE, stored, violations).size();
     if (processed != acceptedJobs) {
       violations.add(

@@ -190,9 +190,8 @@ final class Restores {
       RestoredState state = RestoredState.read(client);
       List<Violation> violations = state.verify(ledger.history(), time.toEpochMilli(), rollbacks);
       if (violations.isEmpty() || isLastAttempt) {
-        violations.forEach(
-            violation ->
-                run.findings().add(violation.anomaly(), "at " + time + ": " + violation.detail()));
+        violations.forEach(violation ->
+            run.findings().add(violation.anomaly(), "at " + time + ": " + violation.detail()));
         return state;
       }
       LoadPause.pause(POLL_INTERVAL);

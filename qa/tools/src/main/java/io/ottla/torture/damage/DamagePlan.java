@@ -92,11 +92,10 @@ final class DamagePlan {
         }
       }
     }
-    candidates.sort(
-        (a, b) ->
-            a.uses() != b.uses()
-                ? Integer.compare(a.uses(), b.uses())
-                : Integer.compare(a.tieBreaker(), b.tieBreaker()));
+    candidates.sort((a, b) ->
+        a.uses() != b.uses()
+            ? Integer.compare(a.uses(), b.uses())
+            : Integer.compare(a.tieBreaker(), b.tieBreaker()));
     return selectIndependent(mode, candidates);
   }
 

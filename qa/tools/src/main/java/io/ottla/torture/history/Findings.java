@@ -40,15 +40,14 @@ public final class Findings {
   /** Returns the report lines: the retained details of each kind, and the number omitted. */
   public synchronized List<String> lines() {
     List<String> lines = new ArrayList<>();
-    counts.forEach(
-        (kind, count) -> {
-          for (String detail : details.get(kind)) {
-            lines.add(kind.title() + ": " + detail);
-          }
-          if (count > MAX_DETAILS_PER_KIND) {
-            lines.add(kind.title() + ": " + (count - MAX_DETAILS_PER_KIND) + " more");
-          }
-        });
+    counts.forEach((kind, count) -> {
+      for (String detail : details.get(kind)) {
+        lines.add(kind.title() + ": " + detail);
+      }
+      if (count > MAX_DETAILS_PER_KIND) {
+        lines.add(kind.title() + ": " + (count - MAX_DETAILS_PER_KIND) + " more");
+      }
+    });
     return lines;
   }
 }

@@ -96,12 +96,11 @@ public final class GroupLedger {
     }
     commit
         .polledOffsets()
-        .forEach(
-            (partition, offset) -> {
-              if (reported.getOrDefault(partition, -1L) < offset) {
-                reportLostCommit(partition, offset, reported.get(partition));
-              }
-            });
+        .forEach((partition, offset) -> {
+          if (reported.getOrDefault(partition, -1L) < offset) {
+            reportLostCommit(partition, offset, reported.get(partition));
+          }
+        });
     reported.forEach((partition, offset) -> ackedOffsets.merge(partition, offset, Math::max));
   }
 
@@ -109,23 +108,22 @@ public final class GroupLedger {
     owners
         .getOrDefault(partition, new TreeMap<>())
         .tailMap(commit.generation(), false)
-        .forEach(
-            (generation, owner) -> {
-              if (owner.consumer() != commit.consumer()
-                  && owner.observedAtNanos() < commit.sentAtNanos()) {
-                findings.add(
-                    Anomaly.ZOMBIE_COMMIT,
-                    ("%s: consumer %d committed partition %d with generation %d, but consumer %d"
-                            + " owned it in generation %d")
-                        .formatted(
-                            group,
-                            commit.consumer(),
-                            partition,
-                            commit.generation(),
-                            owner.consumer(),
-                            generation));
-              }
-            });
+        .forEach((generation, owner) -> {
+          if (owner.consumer() != commit.consumer()
+              && owner.observedAtNanos() < commit.sentAtNanos()) {
+            findings.add(
+                Anomaly.ZOMBIE_COMMIT,
+                ("%s: consumer %d committed partition %d with generation %d, but consumer %d"
+                        + " owned it in generation %d")
+                    .formatted(
+                        group,
+                        commit.consumer(),
+                        partition,
+                        commit.generation(),
+                        owner.consumer(),
+                        generation));
+          }
+        });
   }
 
   /**
@@ -144,12 +142,11 @@ public final class GroupLedger {
    */
   public synchronized void verifyCommitted(
       Map<Integer, Long> ackedBefore, Map<Integer, Long> reported) {
-    ackedBefore.forEach(
-        (partition, ackedOffset) -> {
-          if (reported.getOrDefault(partition, -1L) < ackedOffset) {
-            reportLostCommit(partition, ackedOffset, reported.get(partition));
-          }
-        });
+    ackedBefore.forEach((partition, ackedOffset) -> {
+      if (reported.getOrDefault(partition, -1L) < ackedOffset) {
+        reportLostCommit(partition, ackedOffset, reported.get(partition));
+      }
+    });
   }
 
   private void reportLostCommit(int partition, long ackedOffset, Long reported) {

@@ -50,9 +50,8 @@ public record ReplicaFiles(Path clusterDirectory, int brokers, Map<String, Integ
   /** Returns the expected partitions, plus the internal topic partitions found on any broker. */
   private SortedSet<String> partitions() throws IOException {
     SortedSet<String> partitions = new TreeSet<>();
-    topics.forEach(
-        (topic, count) ->
-            IntStream.range(0, count).forEach(number -> partitions.add(topic + "-" + number)));
+    topics.forEach((topic, count) ->
+        IntStream.range(0, count).forEach(number -> partitions.add(topic + "-" + number)));
     for (int broker = 1; broker <= brokers; broker++) {
       for (Path directory : children(topicsDirectory(broker), "__[A-Za-z0-9_-]+-\\d+")) {
         partitions.add(directory.getFileName().toString());

@@ -77,12 +77,11 @@ public final class RequestFuzzer {
     for (int i = 0; i < threads; i++) {
       SplittableRandom threadRandom = random.split();
       senders.add(
-          Thread.startVirtualThread(
-              () -> {
-                while (remaining.getAndDecrement() > 0) {
-                  send(nextRequest(threadRandom));
-                }
-              }));
+          Thread.startVirtualThread(() -> {
+            while (remaining.getAndDecrement() > 0) {
+              send(nextRequest(threadRandom));
+            }
+          }));
     }
     for (Thread sender : senders) {
       sender.join();

@@ -131,16 +131,15 @@ final class StallingClients {
         server.encodeHeaders("GET", eventsPath(server, "&partition=0&offset=0&max_events=100"));
     try (Socket socket = server.connect()) {
       Thread writer =
-          Thread.startVirtualThread(
-              () -> {
-                try {
-                  for (int i = 0; i < PIPELINED_REQUESTS; i++) {
-                    socket.getOutputStream().write(request);
-                  }
-                } catch (IOException e) {
-                  // The server may close the connection.
-                }
-              });
+          Thread.startVirtualThread(() -> {
+            try {
+              for (int i = 0; i < PIPELINED_REQUESTS; i++) {
+                socket.getOutputStream().write(request);
+              }
+            } catch (IOException e) {
+              // The server may close the connection.
+            }
+          });
       stall(server, random);
       resetOnClose(socket);
       writer.interrupt();

@@ -101,12 +101,11 @@ public final class Workload {
     for (int i = 0; i < size.readers(); i++) {
       start(new RandomReader(context, random.split()));
     }
-    ledgers.forEach(
-        (topic, ledger) -> {
-          for (int i = 0; i < size.membersPerGroup(); i++) {
-            start(new GroupMember(context, topic, ledger, random.split()));
-          }
-        });
+    ledgers.forEach((topic, ledger) -> {
+      for (int i = 0; i < size.membersPerGroup(); i++) {
+        start(new GroupMember(context, topic, ledger, random.split()));
+      }
+    });
   }
 
   /**
@@ -116,14 +115,13 @@ public final class Workload {
   private void start(Runnable client) {
     threads.add(
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    client.run();
-                  } catch (RuntimeException | Error e) {
-                    context.history().findings().add(Anomaly.UNEXPECTED_RESPONSE, e.toString());
-                  }
-                }));
+            .start(() -> {
+              try {
+                client.run();
+              } catch (RuntimeException | Error e) {
+                context.history().findings().add(Anomaly.UNEXPECTED_RESPONSE, e.toString());
+              }
+            }));
   }
 
   /** Verifies that no acknowledged offset commit was lost. */

@@ -128,12 +128,11 @@ public final class WorkloadContext {
   /** Returns all partitions of all topics, sorted. */
   public List<PartitionRef> allPartitions() {
     List<PartitionRef> result = new ArrayList<>();
-    partitionsByTopic.forEach(
-        (topic, partitions) -> {
-          for (int i = 0; i < partitions; i++) {
-            result.add(new PartitionRef(topic, i));
-          }
-        });
+    partitionsByTopic.forEach((topic, partitions) -> {
+      for (int i = 0; i < partitions; i++) {
+        result.add(new PartitionRef(topic, i));
+      }
+    });
     result.sort(null);
     return result;
   }

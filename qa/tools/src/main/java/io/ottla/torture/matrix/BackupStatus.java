@@ -57,9 +57,8 @@ record BackupStatus(JsonNode entry, String durability, Set<String> alerts, doubl
     return entry
         .required("damage")
         .valueStream()
-        .map(
-            damage ->
-                damage.path("topic").asString("") + "-" + damage.path("partition").asString(""))
+        .map(damage ->
+            damage.path("topic").asString("") + "-" + damage.path("partition").asString(""))
         .toList();
   }
 

@@ -142,22 +142,20 @@ final class Ledger {
 
   void compare(String topic, Map<String, Position> expected, Map<Position, String> stored) {
     Set<String> values = new HashSet<>();
-    stored.forEach(
-        (position, value) -> {
-          if (!values.add(value)) {
-            report(Anomaly.DUPLICATE, topic, value, position);
-          }
-        });
-    expected.forEach(
-        (value, position) -> {
-          if (!value.equals(stored.get(position))) {
-            report(
-                values.contains(value) ? Anomaly.INCONSISTENT_OFFSET : Anomaly.LOST_WRITE,
-                topic,
-                value,
-                position);
-          }
-        });
+    stored.forEach((position, value) -> {
+      if (!values.add(value)) {
+        report(Anomaly.DUPLICATE, topic, value, position);
+      }
+    });
+    expected.forEach((value, position) -> {
+      if (!value.equals(stored.get(position))) {
+        report(
+            values.contains(value) ? Anomaly.INCONSISTENT_OFFSET : Anomaly.LOST_WRITE,
+            topic,
+            value,
+            position);
+      }
+    });
   }
 
   private void report(Anomaly anomaly, String topic, String value, Position position) {

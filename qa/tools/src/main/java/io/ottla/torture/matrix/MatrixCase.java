@@ -33,10 +33,9 @@ record MatrixCase(Operation operation, Fault fault) {
   static List<MatrixCase> matching(String selector) {
     List<MatrixCase> matches =
         all().stream()
-            .filter(
-                candidate ->
-                    List.of(candidate.name(), candidate.operationName(), candidate.faultName())
-                        .contains(selector))
+            .filter(candidate ->
+                List.of(candidate.name(), candidate.operationName(), candidate.faultName())
+                    .contains(selector))
             .toList();
     if (matches.isEmpty()) {
       throw new IllegalArgumentException(

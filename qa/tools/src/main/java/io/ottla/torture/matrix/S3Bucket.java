@@ -227,10 +227,9 @@ final class S3Bucket implements AutoCloseable {
           .map(key -> key.substring(0, key.indexOf('/', prefix.length()) + 1))
           .filter(directory -> !directory.isEmpty())
           .distinct()
-          .forEach(
-              directory ->
-                  xml.append(
-                      "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>".formatted(directory)));
+          .forEach(directory ->
+              xml.append(
+                  "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>".formatted(directory)));
     } else {
       int count = Math.min(keys.size(), Integer.parseInt(query.getOrDefault("max-keys", "1000")));
       for (String key : keys.subList(0, count)) {

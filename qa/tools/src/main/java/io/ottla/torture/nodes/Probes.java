@@ -80,14 +80,13 @@ public final class Probes implements AutoCloseable {
 
   private static void tryStart(Semaphore permits, Exchange exchange) {
     if (permits.tryAcquire()) {
-      Thread.startVirtualThread(
-          () -> {
-            try {
-              runQuietly(exchange);
-            } finally {
-              permits.release();
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try {
+          runQuietly(exchange);
+        } finally {
+          permits.release();
+        }
+      });
     }
   }
 

@@ -50,12 +50,11 @@ record ScheduleChecker(String name, Duration period, Instant requestedAt, Instan
         times(first, last).forEach(time -> counts.merge(time, 1, Integer::sum));
       }
     }
-    counts.forEach(
-        (time, count) -> {
-          if (count > 1) {
-            findings.add(Anomaly.DUPLICATE, name + " has " + count + " events for " + time);
-          }
-        });
+    counts.forEach((time, count) -> {
+      if (count > 1) {
+        findings.add(Anomaly.DUPLICATE, name + " has " + count + " events for " + time);
+      }
+    });
     times(timeUpTo(createdAt).plus(period), dueUntil)
         .filter(time -> !counts.containsKey(time))
         .forEach(time -> findings.add(Anomaly.LOST_WRITE, name + " has no event for " + time));

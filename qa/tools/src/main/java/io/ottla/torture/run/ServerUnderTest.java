@@ -85,10 +85,8 @@ public final class ServerUnderTest {
     arguments.addAll(List.of("--data-dir", dataDirectory.toString()));
     tokens.ifPresent(
         serverTokens -> arguments.addAll(List.of("--token-file", serverTokens.file().toString())));
-    certificate.ifPresent(
-        files ->
-            arguments.addAll(
-                List.of("--tls-cert=" + files.certificate(), "--tls-key=" + files.key())));
+    certificate.ifPresent(files ->
+        arguments.addAll(List.of("--tls-cert=" + files.certificate(), "--tls-key=" + files.key())));
     return new ServerProcess.Command(packaged.classPath(), jvmOptions, arguments, directory, log());
   }
 

@@ -176,11 +176,10 @@ class BankIT {
     injectFaults(halfNanos);
     await()
         .atMost(TIMEOUT)
-        .until(
-            () ->
-                sendWithRetries(api -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6)))
-                        .status()
-                    == 200);
+        .until(() ->
+            sendWithRetries(api -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6)))
+                    .status()
+                == 200);
     injectFaults(halfNanos);
     stopProducing = true;
     int transfers = producerTask.get();
@@ -191,11 +190,8 @@ class BankIT {
     for (String ledger : LEDGERS) {
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(imbalance(ledger, transfers))
-                      .as("%s, seed %d", ledger, seed)
-                      .isEmpty());
+          .untilAsserted(() ->
+              assertThat(imbalance(ledger, transfers)).as("%s, seed %d", ledger, seed).isEmpty());
     }
   }
 
@@ -203,31 +199,26 @@ class BankIT {
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(1))
-        .untilAsserted(
-            () -> {
-              for (FutureTask<Integer> processor : processors) {
-                if (processor.isDone()) {
-                  processor.get();
-                }
-              }
-              for (String group : List.of("http", "kafka")) {
-                assertThat(
-                        sendWithRetries(api -> api.get("/offset?topic=transfers&group=" + group))
-                            .body()
-                            .findValuesAsString("lag"))
-                    .as(group)
-                    .containsOnly("0");
-              }
-              assertThat(
-                      sendWithRetries(api -> api.get("/queue/queue"))
-                          .body()
-                          .path("accepted")
-                          .asInt())
-                  .isEqualTo(transfers);
-              assertThat(
-                      sendWithRetries(api -> api.get("/transaction")).body().path("transactions"))
-                  .isEmpty();
-            });
+        .untilAsserted(() -> {
+          for (FutureTask<Integer> processor : processors) {
+            if (processor.isDone()) {
+              processor.get();
+            }
+          }
+          for (String group : List.of("http", "kafka")) {
+            assertThat(
+                    sendWithRetries(api -> api.get("/offset?topic=transfers&group=" + group))
+                        .body()
+                        .findValuesAsString("lag"))
+                .as(group)
+                .containsOnly("0");
+          }
+          assertThat(
+                  sendWithRetries(api -> api.get("/queue/queue")).body().path("accepted").asInt())
+              .isEqualTo(transfers);
+          assertThat(sendWithRetries(api -> api.get("/transaction")).body().path("transactions"))
+              .isEmpty();
+        });
   }
 
   @Test
@@ -302,12 +293,11 @@ class BankIT {
       }
       await()
           .atMost(TIMEOUT)
-          .until(
-              () ->
-                  sendWithRetries(api -> api.get("/transaction"))
-                      .expect(200)
-                      .required("transactions")
-                      .isEmpty());
+          .until(() ->
+              sendWithRetries(api -> api.get("/transaction"))
+                  .expect(200)
+                  .required("transactions")
+                  .isEmpty());
       try {
         await().until(() -> imbalance("debits", 0), Map.of("honest", entryCount)::equals);
       } catch (ConditionTimeoutException e) {
@@ -321,9 +311,8 @@ class BankIT {
   private Map<String, Integer> imbalance(String ledger, int transfers) throws Exception {
     Map<String, Integer> differences = new TreeMap<>();
     IntStream.range(0, transfers)
-        .forEach(
-            n ->
-                Stream.of("http", "queue", "kafka").forEach(kind -> differences.put(kind + n, -1)));
+        .forEach(n ->
+            Stream.of("http", "queue", "kafka").forEach(kind -> differences.put(kind + n, -1)));
     try (Api api = new Api(nodes.getFirst().url())) {
       for (int partition = 0; partition < PARTITIONS; partition++) {
         JsonNode response = Api.object();
@@ -384,13 +373,12 @@ class BankIT {
   private int runHttpConsumer() throws Exception {
     while (!isStopped) {
       long consumerId =
-          sendWithRetries(
-                  api ->
-                      api.post(
-                          "/consumer",
-                          Api.parse(
-                              "{\"group\":\"http\",\"topics\":[\"transfers\"],\"from\":\"earliest\","
-                                  + "\"auto_commit\":false,\"session_timeout_ms\":6000}")))
+          sendWithRetries(api ->
+                  api.post(
+                      "/consumer",
+                      Api.parse(
+                          "{\"group\":\"http\",\"topics\":[\"transfers\"],\"from\":\"earliest\","
+                              + "\"auto_commit\":false,\"session_timeout_ms\":6000}")))
               .expect(201)
               .required("consumer_id")
               .asLong();
@@ -420,11 +408,9 @@ class BankIT {
   private int runQueueWorker() throws Exception {
     while (!isStopped) {
       JsonNode response =
-          sendWithRetries(
-                  api ->
-                      api.post(
-                          "/queue/queue/take",
-                          Api.object().put("max_events", 20).put("wait_ms", 500)))
+          sendWithRetries(api ->
+                  api.post(
+                      "/queue/queue/take", Api.object().put("max_events", 20).put("wait_ms", 500)))
               .expect(200);
       commitEntries(
           "queue",
@@ -444,10 +430,9 @@ class BankIT {
     ArrayNode events = request.putArray("events");
     response
         .findValuesAsString("value")
-        .forEach(
-            n ->
-                LEDGERS.forEach(
-                    ledger -> events.addObject().put("topic", ledger).put("value", kind + n)));
+        .forEach(n ->
+            LEDGERS.forEach(
+                ledger -> events.addObject().put("topic", ledger).put("value", kind + n)));
     if (events.isEmpty()) {
       return true;
     }
@@ -559,17 +544,13 @@ class BankIT {
       KafkaProducer<String, String> producer) {
     for (boolean committed = records.isEmpty(); !committed; ) {
       producer.beginTransaction();
-      records.forEach(
-          record ->
-              LEDGERS.forEach(
-                  ledger -> {
-                    var _ =
-                        producer.send(
-                            new ProducerRecord<>(
-                                ledger,
-                                ledger + record.value(),
-                                "\"kafka" + record.value() + "\""));
-                  }));
+      records.forEach(record ->
+          LEDGERS.forEach(ledger -> {
+            var _ =
+                producer.send(
+                    new ProducerRecord<>(
+                        ledger, ledger + record.value(), "\"kafka" + record.value() + "\""));
+          }));
       producer.sendOffsetsToTransaction(records.nextOffsets(), member);
       committed = RANDOM.nextInt(5) > 0;
       if (committed) {
@@ -609,15 +590,14 @@ class BankIT {
 
   private FutureTask<Integer> startTask(Callable<Integer> action) {
     FutureTask<Integer> task =
-        new FutureTask<>(
-            () -> {
-              try {
-                return action.call();
-              } catch (Exception | AssertionError e) {
-                countOutcome("task failed: " + e);
-                throw e;
-              }
-            });
+        new FutureTask<>(() -> {
+          try {
+            return action.call();
+          } catch (Exception | AssertionError e) {
+            countOutcome("task failed: " + e);
+            throw e;
+          }
+        });
     Thread thread = Thread.ofPlatform().daemon().start(task);
     // Clients must stop before the network is removed, because its addresses are then routed
     // elsewhere.

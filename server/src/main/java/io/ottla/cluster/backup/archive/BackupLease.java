@@ -32,13 +32,12 @@ public record BackupLease(UUID holder, long generation, long expiresAtMs, boolea
     return archive.listRenewed(ObjectKeys.LEASES).stream()
         .map(KEY::matcher)
         .filter(Matcher::matches)
-        .map(
-            match ->
-                new BackupLease(
-                    UUID.fromString(match.group(1)),
-                    Long.parseLong(match.group(2)),
-                    Long.parseLong(match.group(3)),
-                    match.group(4) != null))
+        .map(match ->
+            new BackupLease(
+                UUID.fromString(match.group(1)),
+                Long.parseLong(match.group(2)),
+                Long.parseLong(match.group(3)),
+                match.group(4) != null))
         .toList();
   }
 

@@ -395,10 +395,9 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   /** Reads the checkpoint of a snapshot. */
   public Checkpoint checkpoint(Snapshot snapshot) throws IOException {
     return Checkpoint.parse(snapshot.groupId(), read(snapshot.checkpoint()), MAX_CHECKPOINT_FILES)
-        .orElseThrow(
-            () ->
-                new DamagedArchiveException(
-                    snapshot.checkpoint().key(), "is not a checkpoint of its group"));
+        .orElseThrow(() ->
+            new DamagedArchiveException(
+                snapshot.checkpoint().key(), "is not a checkpoint of its group"));
   }
 
   /** Reads a whole object into memory, and checks its hash. */
@@ -546,18 +545,16 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    */
   public void deleteAll(LongConsumer onDeleted) throws IOException {
     String newest = ObjectKeys.restorePoint(newestNumber());
-    forEachPage(
-        page ->
-            ParallelIo.forEach(
-                page,
-                PARALLEL_REQUESTS,
-                object -> {
-                  if (ObjectKeys.generation(object.key()).isPresent()
-                      && !object.key().equals(newest)) {
-                    delete(object.key());
-                    onDeleted.accept(object.sizeBytes());
-                  }
-                }));
+    forEachPage(page ->
+        ParallelIo.forEach(
+            page,
+            PARALLEL_REQUESTS,
+            object -> {
+              if (ObjectKeys.generation(object.key()).isPresent() && !object.key().equals(newest)) {
+                delete(object.key());
+                onDeleted.accept(object.sizeBytes());
+              }
+            }));
     for (String prefix : List.of(ObjectKeys.LEASES, ObjectKeys.HEARTBEATS)) {
       ParallelIo.forEach(listKeys(prefix), PARALLEL_REQUESTS, this::delete);
     }

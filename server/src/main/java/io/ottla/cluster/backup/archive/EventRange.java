@@ -31,10 +31,9 @@ public record EventRange(String topic, int partition, long firstOffset, long las
     int others = ranges.size() - MAX_DESCRIBED;
     return ranges.stream()
         .limit(MAX_DESCRIBED)
-        .map(
-            range ->
-                "offsets %s to %s of partition %s of topic %s"
-                    .formatted(range.firstOffset, range.lastOffset, range.partition, range.topic))
+        .map(range ->
+            "offsets %s to %s of partition %s of topic %s"
+                .formatted(range.firstOffset, range.lastOffset, range.partition, range.topic))
         .collect(
             Collectors.joining(", ", "", others > 0 ? ", and " + others + " more ranges" : ""));
   }

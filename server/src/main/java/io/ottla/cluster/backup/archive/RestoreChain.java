@@ -144,10 +144,9 @@ public record RestoreChain(
    */
   public void replay(Set<Integer> groups, WalObject.EntryConsumer consumer) throws IOException {
     Deque<WalObject> remaining = new ArrayDeque<>(wal);
-    remaining.removeIf(
-        object ->
-            object.ranges().stream()
-                .noneMatch(range -> isReplayed(groups, range.group(), range.lastIndex())));
+    remaining.removeIf(object ->
+        object.ranges().stream()
+            .noneMatch(range -> isReplayed(groups, range.group(), range.lastIndex())));
     while (!remaining.isEmpty()) {
       List<WalObject> batch = new ArrayList<>();
       long batchBytes = 0;

@@ -119,13 +119,12 @@ public final class BackupCopier {
   private static ServiceException incomplete(
       ClusterArchive copy, int damagedCount, RestoreProgress progress) {
     String lost =
-        ServiceResult.of(
-                () ->
-                    SelectedBackup.use(
-                        copy.store(),
-                        Optional.of(copy.directory()),
-                        Optional.empty(),
-                        backup -> backup.findDamage(RestoreScope.ALL, progress).lost()))
+        ServiceResult.of(() ->
+                SelectedBackup.use(
+                    copy.store(),
+                    Optional.of(copy.directory()),
+                    Optional.empty(),
+                    backup -> backup.findDamage(RestoreScope.ALL, progress).lost()))
             .toOptional()
             .filter(ranges -> !ranges.isEmpty())
             .map(ranges -> "It lacks " + EventRange.describe(ranges) + ". ")

@@ -105,9 +105,8 @@ final class ReplayEraser {
         replay
             .dataGroup(group)
             .partition(topic.id(), partition)
-            .ifPresent(
-                replica ->
-                    erasers.add(new ReplayEraser(replay, schemas, group, replica, mustFinish)));
+            .ifPresent(replica ->
+                erasers.add(new ReplayEraser(replay, schemas, group, replica, mustFinish)));
       }
     }
     return erasers;
@@ -130,9 +129,8 @@ final class ReplayEraser {
       Map<UUID, ErasureProgress> step = step(targets);
       targets =
           targets.stream()
-              .map(
-                  each ->
-                      each.from(step.getOrDefault(each.id(), ErasureProgress.NONE).nextOffset()))
+              .map(each ->
+                  each.from(step.getOrDefault(each.id(), ErasureProgress.NONE).nextOffset()))
               .filter(each -> each.fromOffset() < each.endOffset())
               .toList();
     }

@@ -247,15 +247,14 @@ final class ReplicaWriter {
       var downloaded =
           new ProgressCounter(
               progress, "downloading offloaded segments of group " + group.number(), totalBytes);
-      replica.downloadOffloadedSegments(
-          (object, sizeBytes, file) ->
-              scratch
-                  .downloader()
-                  .download(
-                      chain.archive(),
-                      ObjectRef.of(object),
-                      new FileDownloader.Target(
-                          scratch.disk(), file, sizeBytes, object.key(), downloaded::add)));
+      replica.downloadOffloadedSegments((object, sizeBytes, file) ->
+          scratch
+              .downloader()
+              .download(
+                  chain.archive(),
+                  ObjectRef.of(object),
+                  new FileDownloader.Target(
+                      scratch.disk(), file, sizeBytes, object.key(), downloaded::add)));
     }
     Disk disk = scratch.disk();
     byte[] state = replica.state();

@@ -289,11 +289,9 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     return metadata
         .identity()
         .filter(identity -> identity.dataGroupCount() == chain.restorePoint().groups().size() - 1)
-        .orElseThrow(
-            () ->
-                new ServiceException(
-                    ErrorCode.DAMAGED_BACKUP,
-                    "the metadata in the backup does not match its groups"));
+        .orElseThrow(() ->
+            new ServiceException(
+                ErrorCode.DAMAGED_BACKUP, "the metadata in the backup does not match its groups"));
   }
 
   /** Returns a term and id counters above all that the original cluster can have used. */
@@ -429,13 +427,12 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     long startOffset = log.log().startOffset();
     return salvage.findParts().stream()
         .filter(part -> part.isLost() && part.nextOffset() > startOffset)
-        .map(
-            part ->
-                new EventRange(
-                    log.metadata().topicName(),
-                    log.metadata().partition(),
-                    Math.max(part.firstOffset(), startOffset),
-                    part.nextOffset() - 1))
+        .map(part ->
+            new EventRange(
+                log.metadata().topicName(),
+                log.metadata().partition(),
+                Math.max(part.firstOffset(), startOffset),
+                part.nextOffset() - 1))
         .toList();
   }
 }

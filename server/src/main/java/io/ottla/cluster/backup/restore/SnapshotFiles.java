@@ -78,24 +78,21 @@ final class SnapshotFiles {
   /** Returns the checkpoint with only the files that are downloaded unchanged. */
   Checkpoint withoutReplacedFiles(Checkpoint checkpoint) {
     Map<Path, Set<String>> replaced = new HashMap<>();
-    byDirectory.forEach(
-        (directory, partition) ->
-            replaced.put(
-                directory,
-                partition.files().stream()
-                    .filter(
-                        file ->
-                            !scope.includes(partition.topicId())
-                                || scope.damagedKeys().contains(file.object().key()))
-                    .map(StoredFile::name)
-                    .collect(Collectors.toSet())));
+    byDirectory.forEach((directory, partition) ->
+        replaced.put(
+            directory,
+            partition.files().stream()
+                .filter(file ->
+                    !scope.includes(partition.topicId())
+                        || scope.damagedKeys().contains(file.object().key()))
+                .map(StoredFile::name)
+                .collect(Collectors.toSet())));
     List<PinnedFile> files =
         checkpoint.files().stream()
-            .filter(
-                file ->
-                    !replaced
-                        .getOrDefault(file.path().getParent(), Set.of())
-                        .contains(String.valueOf(file.path().getFileName())))
+            .filter(file ->
+                !replaced
+                    .getOrDefault(file.path().getParent(), Set.of())
+                    .contains(String.valueOf(file.path().getFileName())))
             .toList();
     return new Checkpoint(
         checkpoint.group(), checkpoint.term(), checkpoint.index(), files, checkpoint.state());

@@ -89,13 +89,11 @@ final class BrokerStarts {
       Set<Integer> starting,
       Set<Integer> inSyncRemoteBrokers) {
     Set<Integer> validBrokers = new TreeSet<>(inSyncRemoteBrokers);
-    statuses.forEach(
-        (id, status) -> {
-          if (status instanceof DirectoryStatus.Valid
-              || DirectoryStatus.isAdoptable(id, statuses)) {
-            validBrokers.add(id);
-          }
-        });
+    statuses.forEach((id, status) -> {
+      if (status instanceof DirectoryStatus.Valid || DirectoryStatus.isAdoptable(id, statuses)) {
+        validBrokers.add(id);
+      }
+    });
     Map<Integer, StartDecision> decisions = new HashMap<>();
     Map<Integer, DirectoryStatus> startable = new TreeMap<>();
     for (int id : starting) {
@@ -138,16 +136,15 @@ final class BrokerStarts {
       return decisions;
     }
     List<BrokerEntry> entries = new ArrayList<>(files.current().brokers());
-    startable.forEach(
-        (id, status) -> {
-          String dataDirectory = status.dataDirectory().toString();
-          BrokerEntry entry = entries.get(id - 1).withDataDirectory(dataDirectory);
-          if (!storage.isMultiNode()) {
-            // Controller quorum indexes would be meaningless in a future deployment.
-            entry = entry.withAssignmentState(null);
-          }
-          entries.set(id - 1, nextEntry(entry, status, validBrokers.contains(id)));
-        });
+    startable.forEach((id, status) -> {
+      String dataDirectory = status.dataDirectory().toString();
+      BrokerEntry entry = entries.get(id - 1).withDataDirectory(dataDirectory);
+      if (!storage.isMultiNode()) {
+        // Controller quorum indexes would be meaningless in a future deployment.
+        entry = entry.withAssignmentState(null);
+      }
+      entries.set(id - 1, nextEntry(entry, status, validBrokers.contains(id)));
+    });
     try {
       files.write(files.current().state(), entries);
     } catch (IOException e) {
@@ -159,9 +156,8 @@ final class BrokerStarts {
     // If broker.json cannot be written, the broker stays marked as starting, which keeps its
     // previous generation valid.
     Set<Integer> recorded = new HashSet<>();
-    startable.forEach(
-        (id, status) ->
-            decisions.put(id, prepareDirectory(id, status, validBrokers.contains(id), recorded)));
+    startable.forEach((id, status) ->
+        decisions.put(id, prepareDirectory(id, status, validBrokers.contains(id), recorded)));
     List<BrokerEntry> finalEntries = new ArrayList<>(entries);
     for (int id : recorded) {
       finalEntries.set(id - 1, entries.get(id - 1).started());

@@ -57,14 +57,13 @@ public final class DirectoryAdoption {
   private List<String> describeQuarantined(Path brokerDirectory) {
     try {
       return quarantine.list(brokerDirectory).stream()
-          .map(
-              directory ->
-                  "    quarantined: %s (%s, since %s, %d bytes)"
-                      .formatted(
-                          directory.path(),
-                          directory.reason(),
-                          directory.since(),
-                          directory.sizeBytes()))
+          .map(directory ->
+              "    quarantined: %s (%s, since %s, %d bytes)"
+                  .formatted(
+                      directory.path(),
+                      directory.reason(),
+                      directory.since(),
+                      directory.sizeBytes()))
           .toList();
     } catch (IOException e) {
       return List.of(

@@ -88,10 +88,9 @@ sealed interface DirectoryStatus {
   static boolean isAdoptable(int id, Map<Integer, DirectoryStatus> statuses) {
     boolean noneIdentified =
         statuses.values().stream()
-            .allMatch(
-                status ->
-                    status instanceof DirectoryStatus.Unidentified
-                        || status instanceof DirectoryStatus.Missing);
+            .allMatch(status ->
+                status instanceof DirectoryStatus.Unidentified
+                    || status instanceof DirectoryStatus.Missing);
     return noneIdentified
         && statuses.get(id) instanceof DirectoryStatus.Unidentified unidentified
         && unidentified.journalsMatch();

@@ -196,12 +196,11 @@ public final class GroupRecovery {
     List<Path> partitions = new ArrayList<>();
     partitionScanner
         .scan(brokerDirectory)
-        .forEach(
-            (path, group) -> {
-              if (group == spec.number()) {
-                partitions.add(path);
-              }
-            });
+        .forEach((path, group) -> {
+          if (group == spec.number()) {
+            partitions.add(path);
+          }
+        });
     partitions.sort(null);
     return partitions;
   }
@@ -254,12 +253,11 @@ public final class GroupRecovery {
         cluster.identity().logDirectory());
     Map<Integer, Path> brokerDirectories = brokerDirectories();
     Map<Integer, Path> quarantinePaths = new HashMap<>();
-    brokerDirectories.forEach(
-        (member, brokerDirectory) ->
-            quarantinePaths.put(
-                member,
-                brokerDirectory.resolveSibling(
-                    brokerDirectory.getFileName() + file.quarantineSuffix())));
+    brokerDirectories.forEach((member, brokerDirectory) ->
+        quarantinePaths.put(
+            member,
+            brokerDirectory.resolveSibling(
+                brokerDirectory.getFileName() + file.quarantineSuffix())));
     file.swap().run(storage.disk(), spec, brokerDirectories, quarantinePaths);
     RecoveryFile.remove(
         storage.disk(), storage.dataDirectories(), cluster.identity().logDirectory());

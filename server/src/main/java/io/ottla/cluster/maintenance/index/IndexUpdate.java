@@ -81,14 +81,13 @@ final class IndexUpdate {
             .orElseThrow(() -> new IOException("the replica does not have the partition"));
     long startOffset = info.offsets().logStartOffset();
     following =
-        directory.retainIf(
-            file -> {
-              nextOffset = Math.min(nextOffset, file.baseOffset());
-              return file.nextOffset() > startOffset
-                  && log.descendsFrom(file.version())
-                  && (file.version().erasureCount() == version.erasureCount()
-                      || version.timeMs() - file.version().timeMs() < erasureDeferralMs);
-            });
+        directory.retainIf(file -> {
+          nextOffset = Math.min(nextOffset, file.baseOffset());
+          return file.nextOffset() > startOffset
+              && log.descendsFrom(file.version())
+              && (file.version().erasureCount() == version.erasureCount()
+                  || version.timeMs() - file.version().timeMs() < erasureDeferralMs);
+        });
     if (following.stream().mapToLong(Header::logBytes).sum() > 2 * info.sizeBytes()) {
       following = directory.retainIf(_ -> false);
     }
@@ -136,10 +135,9 @@ final class IndexUpdate {
       readableOffset = endOfUnreadable(builder.nextOffset(), e);
     }
     if (builder.nextOffset() > nextOffset) {
-      guard.run(
-          () ->
-              directory.add(
-                  preceding, builder.entries(), builder.nextOffset(), builder.logBytes(), version));
+      guard.run(() ->
+          directory.add(
+              preceding, builder.entries(), builder.nextOffset(), builder.logBytes(), version));
     }
     nextOffset = Math.max(builder.nextOffset(), readableOffset);
   }

@@ -350,14 +350,13 @@ final class ScanPass {
       }
     }
     List<QueueMatches> results = new ArrayList<>();
-    matches.forEach(
-        (sourceId, ofQueue) ->
-            results.add(
-                new QueueMatches(
-                    sourceId,
-                    endOffsets.getOrDefault(sourceId, nextOffset),
-                    ofQueue,
-                    errorsOf(sourceId))));
+    matches.forEach((sourceId, ofQueue) ->
+        results.add(
+            new QueueMatches(
+                sourceId,
+                endOffsets.getOrDefault(sourceId, nextOffset),
+                ofQueue,
+                errorsOf(sourceId))));
     return results;
   }
 }

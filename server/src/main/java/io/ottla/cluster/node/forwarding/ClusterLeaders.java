@@ -145,12 +145,11 @@ public final class ClusterLeaders implements AutoCloseable {
   /** Updates the known leaders from the latest statuses, keyed by node id. Never blocks. */
   public void onStatuses(Map<Integer, BrokersStatus> statuses) {
     Map<Integer, ClusterStatus> peerStatuses = new HashMap<>();
-    statuses.forEach(
-        (node, status) ->
-            status
-                .cluster(cluster.id())
-                .filter(_ -> node != transport.id() && !closed)
-                .ifPresent(clusterStatus -> peerStatuses.put(node, clusterStatus)));
+    statuses.forEach((node, status) ->
+        status
+            .cluster(cluster.id())
+            .filter(_ -> node != transport.id() && !closed)
+            .ifPresent(clusterStatus -> peerStatuses.put(node, clusterStatus)));
     groups.forEach(group -> group.onStatuses(peerStatuses));
     metadataFeed.onStatuses(peerStatuses);
     if (needsPoll()) {
@@ -192,11 +191,10 @@ public final class ClusterLeaders implements AutoCloseable {
 
   private Map<Integer, Long> localLeaderTerms() {
     Map<Integer, Long> terms = new HashMap<>();
-    groups.forEach(
-        group ->
-            group
-                .localLeadership()
-                .ifPresent(leadership -> terms.put(group.number(), leadership.term())));
+    groups.forEach(group ->
+        group
+            .localLeadership()
+            .ifPresent(leadership -> terms.put(group.number(), leadership.term())));
     return terms;
   }
 

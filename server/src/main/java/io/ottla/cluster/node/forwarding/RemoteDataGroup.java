@@ -95,13 +95,10 @@ public final class RemoteDataGroup {
   private Optional<RemotePartitionReader> currentReader() {
     return group
         .leaderClient()
-        .map(
-            client ->
-                reader.updateAndGet(
-                    cached ->
-                        cached != null
-                                && cached.client().leadership().term() >= client.leadership().term()
-                            ? cached
-                            : new RemotePartitionReader(client, group, cluster, localReplica)));
+        .map(client ->
+            reader.updateAndGet(cached ->
+                cached != null && cached.client().leadership().term() >= client.leadership().term()
+                    ? cached
+                    : new RemotePartitionReader(client, group, cluster, localReplica)));
   }
 }

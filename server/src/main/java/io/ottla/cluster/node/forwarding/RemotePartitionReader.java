@@ -126,10 +126,9 @@ final class RemotePartitionReader implements PartitionReader {
     return cluster
         .view()
         .topic(id.topicId())
-        .filter(
-            topic ->
-                topic.hasPartition(id.partition())
-                    && topic.groupOfPartition().get(id.partition()) == group.number())
+        .filter(topic ->
+            topic.hasPartition(id.partition())
+                && topic.groupOfPartition().get(id.partition()) == group.number())
         .isPresent();
   }
 
@@ -232,12 +231,11 @@ final class RemotePartitionReader implements PartitionReader {
         localReplica
             .get()
             .filter(replica -> replica.erasureCount(topicId, partition) >= summary.erasureCount())
-            .filter(
-                replica ->
-                    replica
-                        .offsets(topicId, partition)
-                        .filter(local -> local.lastStableOffset() > offset)
-                        .isPresent())
+            .filter(replica ->
+                replica
+                    .offsets(topicId, partition)
+                    .filter(local -> local.lastStableOffset() > offset)
+                    .isPresent())
             .orElse(null);
     PartitionRead read =
         localReader != null
@@ -289,9 +287,8 @@ final class RemotePartitionReader implements PartitionReader {
   public Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
       UUID topicId, int partition, int leaderEpoch) {
     return summary(topicId, partition)
-        .map(
-            summary ->
-                summary.epochs().endOffsetFor(leaderEpoch, summary.offsets().logEndOffset()));
+        .map(summary ->
+            summary.epochs().endOffsetFor(leaderEpoch, summary.offsets().logEndOffset()));
   }
 
   @Override

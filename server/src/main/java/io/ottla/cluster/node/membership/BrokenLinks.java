@@ -91,11 +91,10 @@ record BrokenLinks(Map<Integer, Long> sinceNanos, SortedMap<Integer, Direction> 
   /** Describes each lasting fault to an operator. */
   List<String> describe() {
     return lasting.keySet().stream()
-        .map(
-            peer ->
-                cannotCall(peer)
-                    ? "this node cannot connect to node " + peer + ", which is running"
-                    : "node " + peer + " cannot connect to this node")
+        .map(peer ->
+            cannotCall(peer)
+                ? "this node cannot connect to node " + peer + ", which is running"
+                : "node " + peer + " cannot connect to this node")
         .toList();
   }
 }

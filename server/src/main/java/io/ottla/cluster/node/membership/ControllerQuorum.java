@@ -345,10 +345,9 @@ public final class ControllerQuorum {
         || voters(view).stream()
             .map(BrokerAssignment::node)
             .filter(node -> node != members.id())
-            .allMatch(
-                node ->
-                    statuses.containsKey(node)
-                        && statuses.get(node).quorum().appliedIndex() >= voter.sinceIndex())) {
+            .allMatch(node ->
+                statuses.containsKey(node)
+                    && statuses.get(node).quorum().appliedIndex() >= voter.sinceIndex())) {
       boolean isRestart = group.voter().isPresent();
       group.start(
           config,
@@ -431,9 +430,8 @@ public final class ControllerQuorum {
             : members.statuses().values().stream()
                 .filter(status -> status.quorum().leaderTerm() > 0)
                 // A voter knows better than a status, unless the controller cannot call it.
-                .filter(
-                    status ->
-                        group.voter().isEmpty() || !status.reachableNodes().contains(members.id()))
+                .filter(status ->
+                    group.voter().isEmpty() || !status.reachableNodes().contains(members.id()))
                 .max(Comparator.comparingLong(status -> status.quorum().leaderTerm()))
                 .stream()
                 .mapToInt(NodeStatus::id);

@@ -64,10 +64,8 @@ final class DeploymentState implements ReplicatedState {
       publish(NodeJson.read(ByteBuffer.wrap(checkpoint.get()), DeploymentView.class));
     } else {
       publish(
-          initialView.orElseThrow(
-              () ->
-                  new LostReplicaException(
-                      "the deployment's bootstrap state is missing or corrupt")));
+          initialView.orElseThrow(() ->
+              new LostReplicaException("the deployment's bootstrap state is missing or corrupt")));
     }
   }
 

@@ -129,10 +129,9 @@ final class DeploymentViewCache {
     long index = isTrusted ? latest.appliedIndex() : Long.MIN_VALUE;
     Optional<DeploymentView> fetched =
         statuses.values().stream()
-            .filter(
-                status ->
-                    status.quorum().appliedIndex() > index
-                        && (isInitialized || hasCurrentView(status.quorum())))
+            .filter(status ->
+                status.quorum().appliedIndex() > index
+                    && (isInitialized || hasCurrentView(status.quorum())))
             .max(Comparator.comparingLong(status -> status.quorum().appliedIndex()))
             .flatMap(status -> peers.query(status.id(), new ViewQuery(index, false)))
             .flatMap(ViewResponse::view);

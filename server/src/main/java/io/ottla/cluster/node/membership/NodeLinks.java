@@ -132,20 +132,18 @@ public final class NodeLinks implements AutoCloseable {
             ? IncarnationPair.NONE
             : IncarnationPair.of(file.incarnations(), file.nodes().get(assignment.node() - 1));
     return ClusterLayout.cellMembers(remoteBroker).stream()
-        .filter(
-            localBroker ->
-                localBroker != remoteBroker
-                    && localBroker <= assignments.size()
-                    && assignments.get(localBroker - 1).node() == file.id())
+        .filter(localBroker ->
+            localBroker != remoteBroker
+                && localBroker <= assignments.size()
+                && assignments.get(localBroker - 1).node() == file.id())
         .findAny()
-        .map(
-            localBroker ->
-                new Endpoints(
-                    localBroker,
-                    assignments.get(localBroker - 1).sinceIndex(),
-                    assignment,
-                    incarnations,
-                    epochId));
+        .map(localBroker ->
+            new Endpoints(
+                localBroker,
+                assignments.get(localBroker - 1).sinceIndex(),
+                assignment,
+                incarnations,
+                epochId));
   }
 
   private Link connect(int remoteBroker, Endpoints endpoints) {

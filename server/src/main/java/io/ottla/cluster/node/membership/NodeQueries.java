@@ -62,13 +62,11 @@ final class NodeQueries implements PeerQueries {
     Map<Integer, R> responses = new ConcurrentHashMap<>();
     CompletableFuture.allOf(
             peerIds.get().stream()
-                .map(
-                    node ->
-                        CompletableFuture.runAsync(
-                            () ->
-                                query(node, query)
-                                    .ifPresent(response -> responses.put(node, response)),
-                            Thread::startVirtualThread))
+                .map(node ->
+                    CompletableFuture.runAsync(
+                        () ->
+                            query(node, query).ifPresent(response -> responses.put(node, response)),
+                        Thread::startVirtualThread))
                 .toArray(CompletableFuture<?>[]::new))
         .completeOnTimeout(null, TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
         .join();

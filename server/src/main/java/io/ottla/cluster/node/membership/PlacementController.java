@@ -106,10 +106,8 @@ final class PlacementController {
     Placement placement = placement(observed, nowNanos);
     Optional<TopologyCommand> command =
         findNodeToAdd(observed)
-            .or(
-                () ->
-                    reassignmentMonitor.nextCommand(
-                        observed.view().topology(), placement, nowNanos))
+            .or(() ->
+                reassignmentMonitor.nextCommand(observed.view().topology(), placement, nowNanos))
             .or(placement::nextCommand)
             .filter(next -> canSubmit(next, observed));
     command.ifPresent(backoff::onCommand);

@@ -42,13 +42,12 @@ final class PlacementLogger {
     }
     firstSeenNanos.keySet().retainAll(details.keySet());
     logged.retainAll(details.keySet());
-    details.forEach(
-        (summary, detail) -> {
-          long ageNanos = nowNanos - firstSeenNanos.computeIfAbsent(summary, _ -> nowNanos);
-          if (ageNanos >= DELAY_NANOS && logged.add(summary)) {
-            log.accept(summary + " detail=" + detail);
-          }
-        });
+    details.forEach((summary, detail) -> {
+      long ageNanos = nowNanos - firstSeenNanos.computeIfAbsent(summary, _ -> nowNanos);
+      if (ageNanos >= DELAY_NANOS && logged.add(summary)) {
+        log.accept(summary + " detail=" + detail);
+      }
+    });
   }
 
   private static String summary(Waiting waiting) {

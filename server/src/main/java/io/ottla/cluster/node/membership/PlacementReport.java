@@ -91,10 +91,9 @@ public record PlacementReport(List<Waiting> waiting, List<Unused> unused) {
         node.node(),
         node.detail(),
         node.split()
-            .map(
-                split ->
-                    "ottla cluster alter %s --brokers %s"
-                        .formatted(clusterName(view, split.cluster()), split.brokers())));
+            .map(split ->
+                "ottla cluster alter %s --brokers %s"
+                    .formatted(clusterName(view, split.cluster()), split.brokers())));
   }
 
   private static String clusterName(DeploymentView view, UUID cluster) {

@@ -264,9 +264,8 @@ public final class QuorumRecovery {
         .forEach(address -> addresses.putIfAbsent(waiting.get(address), address));
     List<NewNode> replacements = new ArrayList<>();
     if (addresses.size() == lost.size()) {
-      addresses.forEach(
-          (uuid, address) ->
-              replacements.add(new NewNode(lost.get(replacements.size()), uuid, address)));
+      addresses.forEach((uuid, address) ->
+          replacements.add(new NewNode(lost.get(replacements.size()), uuid, address)));
     }
     return replacements;
   }

@@ -102,9 +102,8 @@ public record RecoveryPlan(
 
   private List<Integer> lostBrokersInCell(Topology topology, BrokerName name) {
     return ClusterLayout.cellMembers(name.broker()).stream()
-        .filter(
-            broker ->
-                lost.contains(topology.assignment(new BrokerName(name.cluster(), broker)).node()))
+        .filter(broker ->
+            lost.contains(topology.assignment(new BrokerName(name.cluster(), broker)).node()))
         .toList();
   }
 

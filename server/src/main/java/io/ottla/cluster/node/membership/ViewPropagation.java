@@ -50,18 +50,16 @@ public final class ViewPropagation {
    */
   static boolean isPropagated(List<Integer> lagging, List<List<Integer>> memberLists) {
     return memberLists.stream()
-        .noneMatch(
-            ids ->
-                ViewFreshness.canConfirmWithoutController(
-                    ids.stream().filter(lagging::contains).count(), ids.size()));
+        .noneMatch(ids ->
+            ViewFreshness.canConfirmWithoutController(
+                ids.stream().filter(lagging::contains).count(), ids.size()));
   }
 
   private List<Integer> nodesBehind(long index) {
     Map<Integer, NodeStatus> statuses = members.statuses();
     return members.ids().stream()
-        .filter(
-            node ->
-                !statuses.containsKey(node) || statuses.get(node).quorum().appliedIndex() < index)
+        .filter(node ->
+            !statuses.containsKey(node) || statuses.get(node).quorum().appliedIndex() < index)
         .toList();
   }
 

@@ -154,9 +154,8 @@ final class VoterHandover {
     }
     cleanedUpFor = voters;
     try {
-      directories.deleteIf(
-          index ->
-              index <= viewIndex && !voters.contains(new BrokerAssignment(transport.id(), index)));
+      directories.deleteIf(index ->
+          index <= viewIndex && !voters.contains(new BrokerAssignment(transport.id(), index)));
     } catch (IOException e) {
       LOG.warn("failed to delete an obsolete voter directory, retrying at the next start", e);
     }

@@ -25,18 +25,16 @@ final class WrongClocks {
    */
   void update(Map<Integer, Long> clocksMsByNode, long medianMs) {
     SortedMap<Integer, String> wrong = new TreeMap<>();
-    clocksMsByNode.forEach(
-        (node, clockMs) -> {
-          if (Math.abs(clockMs - medianMs) > MAX_ERROR_MS) {
-            wrong.put(node, describe(node, clockMs - medianMs));
-          }
-        });
-    wrong.forEach(
-        (node, description) -> {
-          if (!descriptionsByNode.containsKey(node)) {
-            log.accept(description);
-          }
-        });
+    clocksMsByNode.forEach((node, clockMs) -> {
+      if (Math.abs(clockMs - medianMs) > MAX_ERROR_MS) {
+        wrong.put(node, describe(node, clockMs - medianMs));
+      }
+    });
+    wrong.forEach((node, description) -> {
+      if (!descriptionsByNode.containsKey(node)) {
+        log.accept(description);
+      }
+    });
     descriptionsByNode = wrong;
   }
 

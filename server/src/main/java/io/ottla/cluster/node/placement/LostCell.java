@@ -136,14 +136,13 @@ public record LostCell(
             .mapToLong(survivor -> survivor.journalEnd().term())
             .max()
             .orElseThrow();
-    return node.map(
-        to ->
-            new RecoverCell(
-                emptied.name(),
-                to,
-                topology.cellAssignments(emptied.name()),
-                ids(lost),
-                List.copyOf(survivors.keySet()),
-                lastTerm + UncleanRecovery.SKIPPED_TERMS));
+    return node.map(to ->
+        new RecoverCell(
+            emptied.name(),
+            to,
+            topology.cellAssignments(emptied.name()),
+            ids(lost),
+            List.copyOf(survivors.keySet()),
+            lastTerm + UncleanRecovery.SKIPPED_TERMS));
   }
 }

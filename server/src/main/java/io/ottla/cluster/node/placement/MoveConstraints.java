@@ -94,15 +94,14 @@ final class MoveConstraints {
         .filter(peer -> !observed.isInSync(peer))
         // Without a majority no peer is in sync, so name the one that is the cause.
         .max(Comparator.comparing(observed::health))
-        .flatMap(
-            peer ->
-                obstacle(
-                    WaitReason.PEER_NOT_IN_SYNC,
-                    "%s on node %s must be in sync first: %s"
-                        .formatted(
-                            peer.isVoter() ? "the voter" : "broker " + peer.broker(),
-                            observed.nodeOf(peer),
-                            remedy(observed.nodeOf(peer)))));
+        .flatMap(peer ->
+            obstacle(
+                WaitReason.PEER_NOT_IN_SYNC,
+                "%s on node %s must be in sync first: %s"
+                    .formatted(
+                        peer.isVoter() ? "the voter" : "broker " + peer.broker(),
+                        observed.nodeOf(peer),
+                        remedy(observed.nodeOf(peer)))));
   }
 
   /**

@@ -91,11 +91,10 @@ public final class Placement {
         Optional<Integer> best =
             observed.nodes().stream()
                 .filter(node -> !cell.contains(node) && !observed.isDraining(node))
-                .filter(
-                    node ->
-                        !observed.isReachable(node)
-                            || observed.brokersOn(node).size() + Collections.frequency(chosen, node)
-                                < observed.capacity(node).maxBrokersForState())
+                .filter(node ->
+                    !observed.isReachable(node)
+                        || observed.brokersOn(node).size() + Collections.frequency(chosen, node)
+                            < observed.capacity(node).maxBrokersForState())
                 .min(
                     Comparator.comparing((Integer node) -> !observed.isUp(node))
                         .thenComparing(node -> observed.capacity(node).isShortOfSpace())

@@ -53,10 +53,9 @@ public final class ReassignmentBackoff {
     // Forget the moves that were not retried, such as those of deleted clusters.
     cancellations
         .entrySet()
-        .removeIf(
-            entry ->
-                !inProgress.contains(entry.getKey())
-                    && nowNanos - entry.getValue().atNanos() > 2 * MAX_DELAY_NANOS);
+        .removeIf(entry ->
+            !inProgress.contains(entry.getKey())
+                && nowNanos - entry.getValue().atNanos() > 2 * MAX_DELAY_NANOS);
     if (!draining.equals(topology.draining())) {
       draining = topology.draining();
       cancellations.clear();

@@ -307,11 +307,10 @@ public record Topology(
       case RebuildBroker rebuild -> next.beginRebuild(rebuild, index);
       case FinishRebuild(long id) -> next.rebuilds.removeIf(ongoing -> ongoing.id() == id);
       case BeginHandover(long id) ->
-          next.reassignments.replaceAll(
-              ongoing ->
-                  ongoing.id() == id
-                      ? new Reassignment(id, ongoing.name(), ongoing.from(), ongoing.to(), true)
-                      : ongoing);
+          next.reassignments.replaceAll(ongoing ->
+              ongoing.id() == id
+                  ? new Reassignment(id, ongoing.name(), ongoing.from(), ongoing.to(), true)
+                  : ongoing);
       case FinishReassignment(long id) -> {
         Reassignment ongoing = reassignment(id).orElseThrow();
         next.reassignments.remove(ongoing);

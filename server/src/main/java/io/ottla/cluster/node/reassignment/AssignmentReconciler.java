@@ -134,10 +134,9 @@ final class AssignmentReconciler {
         .filter(name -> persisted.topology().hostOf(name) == context.localNode())
         .filter(name -> latest.hostOf(name) != context.localNode())
         .filter(name -> !isFencedByRecovery(name, latest))
-        .filter(
-            name ->
-                latest.authoritativeAssignment(name).sinceIndex()
-                    > directories.assignmentState(name.broker()).sinceIndex())
+        .filter(name ->
+            latest.authoritativeAssignment(name).sinceIndex()
+                > directories.assignmentState(name.broker()).sinceIndex())
         .toList();
   }
 
@@ -228,11 +227,10 @@ final class AssignmentReconciler {
   private boolean isHandingOver(BrokerName name, Topology topology) {
     return topology
         .reassignmentOf(name)
-        .filter(
-            reassignment ->
-                reassignment.isHandingOver()
-                    || reassignment.id()
-                        == directories.assignmentState(name.broker()).outgoingReassignment())
+        .filter(reassignment ->
+            reassignment.isHandingOver()
+                || reassignment.id()
+                    == directories.assignmentState(name.broker()).outgoingReassignment())
         .isPresent();
   }
 

@@ -66,10 +66,9 @@ public final class ReassignmentRunner implements AutoCloseable {
    */
   public void start() {
     loops.getFirst().runStep();
-    loops.forEach(
-        loop ->
-            Loop.create(Thread.ofPlatform().daemon(), "reassignment-" + clusterName, loop::runOnce)
-                .start());
+    loops.forEach(loop ->
+        Loop.create(Thread.ofPlatform().daemon(), "reassignment-" + clusterName, loop::runOnce)
+            .start());
   }
 
   /** Signals that the topology may have changed. Does not block. */

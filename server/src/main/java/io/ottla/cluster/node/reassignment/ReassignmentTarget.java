@@ -94,10 +94,9 @@ final class ReassignmentTarget {
   /** Returns the cluster's reassignments whose target is this node. */
   List<Reassignment> incoming(TopologySnapshot snapshot) {
     return snapshot.topology().reassignments().stream()
-        .filter(
-            reassignment ->
-                reassignment.to() == context.localNode()
-                    && reassignment.name().cluster().equals(cluster.clusterId()))
+        .filter(reassignment ->
+            reassignment.to() == context.localNode()
+                && reassignment.name().cluster().equals(cluster.clusterId()))
         .toList();
   }
 

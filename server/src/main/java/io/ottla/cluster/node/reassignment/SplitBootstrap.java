@@ -42,10 +42,9 @@ record SplitBootstrap(Disk disk, BrokerDirectories directories, ReassignmentCont
     }
     List<Integer> pending =
         snapshot.brokers().stream()
-            .filter(
-                name ->
-                    topology.isPendingBootstrap(name)
-                        && topology.assignment(name).node() == context.localNode())
+            .filter(name ->
+                topology.isPendingBootstrap(name)
+                    && topology.assignment(name).node() == context.localNode())
             .map(BrokerName::broker)
             .filter(broker -> directories.assignmentState(broker).sinceIndex() < split.id())
             .toList();

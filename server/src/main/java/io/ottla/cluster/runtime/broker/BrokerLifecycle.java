@@ -76,24 +76,21 @@ public final class BrokerLifecycle implements Executor {
    * cannot start is left in the state {@code FAILED} or {@code WAITING}.
    */
   public void addAndStart(List<Broker> assigned) {
-    runAndNotify(
-        () -> {
-          List<Broker> added =
-              assigned.stream().filter(broker -> !brokers.contains(broker)).toList();
-          network.expectStartups(added.stream().map(Broker::id).toList());
-          brokers.addAll(added);
-          forEachInParallel(added, "start-broker-", this::start);
-        });
+    runAndNotify(() -> {
+      List<Broker> added = assigned.stream().filter(broker -> !brokers.contains(broker)).toList();
+      network.expectStartups(added.stream().map(Broker::id).toList());
+      brokers.addAll(added);
+      forEachInParallel(added, "start-broker-", this::start);
+    });
   }
 
   /** Stops and removes the matching brokers. Only {@link #addAndStart} can start them again. */
   public void stopAndRemove(Predicate<Broker> shouldRemove) {
-    runAndNotify(
-        () -> {
-          List<Broker> removed = brokers.stream().filter(shouldRemove).toList();
-          removed.forEach(Broker::stop);
-          brokers.removeAll(removed);
-        });
+    runAndNotify(() -> {
+      List<Broker> removed = brokers.stream().filter(shouldRemove).toList();
+      removed.forEach(Broker::stop);
+      brokers.removeAll(removed);
+    });
   }
 
   /** Returns a live, unmodifiable view of the local brokers. */
@@ -117,33 +114,30 @@ public final class BrokerLifecycle implements Executor {
   /** Stops or starts a broker. Fails with {@code BROKER_FAILED}. */
   public void startOrStop(Broker broker, BrokerAction action) {
 
-    runAndNotify(
-        () -> {
-          switch (action) {
-            case STOP -> broker.stop();
-            case CRASH -> broker.crash();
-            case START -> {
-              if (!brokers.contains(broker)) {
-                throw new ServiceException(
-                    ErrorCode.BROKER_FAILED, "the broker is being reassigned");
-              }
-              broker.startManually();
-            }
+    runAndNotify(() -> {
+      switch (action) {
+        case STOP -> broker.stop();
+        case CRASH -> broker.crash();
+        case START -> {
+          if (!brokers.contains(broker)) {
+            throw new ServiceException(ErrorCode.BROKER_FAILED, "the broker is being reassigned");
           }
-        });
+          broker.startManually();
+        }
+      }
+    });
   }
 
   /** Schedules the cleanup of a failed broker. May be called from any thread. */
   public void onFailure(Broker broker) {
     try {
-      execute(
-          () -> {
-            if (broker.failure().isPresent()) {
-              onChange.run(); // Closing may block on a hung disk.
-              broker.closeFailed();
-              onChange.run();
-            }
-          });
+      execute(() -> {
+        if (broker.failure().isPresent()) {
+          onChange.run(); // Closing may block on a hung disk.
+          broker.closeFailed();
+          onChange.run();
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.info("broker failed after its cluster was closed: broker={}", broker.id());
     }
@@ -157,17 +151,16 @@ public final class BrokerLifecycle implements Executor {
    */
   public void closeAll(boolean transferLeadership) {
     try {
-      runAndWait(
-          () ->
-              forEachInParallel(
-                  brokers,
-                  "stop-broker-",
-                  broker -> {
-                    if (transferLeadership) {
-                      broker.stop();
-                    }
-                    broker.close();
-                  }));
+      runAndWait(() ->
+          forEachInParallel(
+              brokers,
+              "stop-broker-",
+              broker -> {
+                if (transferLeadership) {
+                  broker.stop();
+                }
+                broker.close();
+              }));
     } finally {
       executor.shutdown();
     }

@@ -114,12 +114,11 @@ public final class BrokerRestarter {
     return broker
         .failure()
         .flatMap(BrokerFailure::shortage)
-        .map(
-            shortage ->
-                switch (shortage) {
-                  case SPACE -> spaceLevel(broker) != Level.BELOW_FLOOR || canRunOnBallast(broker);
-                  case DESCRIPTORS -> freeDescriptors.getAsInt() >= STARTUP_DESCRIPTORS;
-                })
+        .map(shortage ->
+            switch (shortage) {
+              case SPACE -> spaceLevel(broker) != Level.BELOW_FLOOR || canRunOnBallast(broker);
+              case DESCRIPTORS -> freeDescriptors.getAsInt() >= STARTUP_DESCRIPTORS;
+            })
         .orElse(false);
   }
 

@@ -163,11 +163,10 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   public boolean hasInSyncReplica(int brokerId, int group) {
     return members.brokers().stream()
         .filter(broker -> broker.id() == brokerId)
-        .anyMatch(
-            broker ->
-                isLocal(broker)
-                    ? broker.state() == BrokerState.RUNNING && isReplicaInSync(broker, group)
-                    : isInSync(broker));
+        .anyMatch(broker ->
+            isLocal(broker)
+                ? broker.state() == BrokerState.RUNNING && isReplicaInSync(broker, group)
+                : isInSync(broker));
   }
 
   /** Returns whether a broker can vote and acknowledge entries, based on local information. */
@@ -317,9 +316,8 @@ public abstract class BrokerLocator implements KafkaEndpoints {
           stateMachine
               .reader()
               .logInfo(id.topicId(), id.partition())
-              .ifPresent(
-                  logInfo ->
-                      logInfos.add(ReplicaLogInfo.of(id.topicId(), id.partition(), logInfo)));
+              .ifPresent(logInfo ->
+                  logInfos.add(ReplicaLogInfo.of(id.topicId(), id.partition(), logInfo)));
         }
       }
     }

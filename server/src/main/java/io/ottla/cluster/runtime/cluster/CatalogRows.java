@@ -79,16 +79,12 @@ final class CatalogRows {
         topics,
         partitions,
         view.producers().stream()
-            .map(
-                producer ->
-                    new ProducerRow(
-                        producer.id(), clusterId, producer.name(), producer.createdAtMs()))
+            .map(producer ->
+                new ProducerRow(producer.id(), clusterId, producer.name(), producer.createdAtMs()))
             .toList(),
         view.consumers().stream()
-            .map(
-                consumer ->
-                    new ConsumerRow(
-                        consumer.id(), clusterId, consumer.group(), consumer.createdAtMs()))
+            .map(consumer ->
+                new ConsumerRow(consumer.id(), clusterId, consumer.group(), consumer.createdAtMs()))
             .toList(),
         groupRows,
         commits);
@@ -189,16 +185,15 @@ final class CatalogRows {
               partition.partition(),
               offset,
               createdAtMs));
-      commit.ifPresent(
-          committed ->
-              commits.add(
-                  new OffsetCommitmentRow(
-                      group.name(),
-                      partition.topicId(),
-                      partition.partition(),
-                      offset.orElseThrow(),
-                      committed.metadata(),
-                      committed.committedAtMs() + wallOffsetMs)));
+      commit.ifPresent(committed ->
+          commits.add(
+              new OffsetCommitmentRow(
+                  group.name(),
+                  partition.topicId(),
+                  partition.partition(),
+                  offset.orElseThrow(),
+                  committed.metadata(),
+                  committed.committedAtMs() + wallOffsetMs)));
     }
   }
 }

@@ -112,12 +112,11 @@ record ClusterBackupHost(
     return network
         .group(group)
         .leadership()
-        .flatMap(
-            leader ->
-                cluster
-                    .broker(leader.brokerId())
-                    .flatMap(Broker::raft)
-                    .flatMap(raft -> raft.leaderJournal(group, leader.term())));
+        .flatMap(leader ->
+            cluster
+                .broker(leader.brokerId())
+                .flatMap(Broker::raft)
+                .flatMap(raft -> raft.leaderJournal(group, leader.term())));
   }
 
   @Override
@@ -155,10 +154,9 @@ record ClusterBackupHost(
     return network
         .localGroup(METADATA_GROUP)
         .submitUnfenced(term, MetadataCodec.encode(command))
-        .thenApply(
-            outcome ->
-                outcome instanceof ProposalOutcome.Applied(_, MetadataResult result)
-                    && result.equals(expected))
+        .thenApply(outcome ->
+            outcome instanceof ProposalOutcome.Applied(_, MetadataResult result)
+                && result.equals(expected))
         .completeOnTimeout(false, COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .join();
   }

@@ -39,11 +39,9 @@ final class ListedNodes {
     }
     return endpoints.stream()
         .map(BrokerEndpoint::id)
-        .filter(
-            node ->
-                !reachesMajority
-                    || nowNanos - unreachableSinceNanos.getOrDefault(node, nowNanos)
-                        < GRACE.toNanos())
+        .filter(node ->
+            !reachesMajority
+                || nowNanos - unreachableSinceNanos.getOrDefault(node, nowNanos) < GRACE.toNanos())
         .map(lastReachable::get)
         .filter(Objects::nonNull)
         .toList();

@@ -214,14 +214,13 @@ final class MetadataRecovery implements AutoCloseable {
         topics.add(topic);
       }
     }
-    stored.forEach(
-        (id, partitions) -> {
-          if (view.topic(id).isEmpty()) {
-            Topic topic = newQuarantineTopic(id, partitions);
-            LOG.warn("quarantining partitions without a topic: topic={}", topic.name());
-            topics.add(topic);
-          }
-        });
+    stored.forEach((id, partitions) -> {
+      if (view.topic(id).isEmpty()) {
+        Topic topic = newQuarantineTopic(id, partitions);
+        LOG.warn("quarantining partitions without a topic: topic={}", topic.name());
+        topics.add(topic);
+      }
+    });
     return topics;
   }
 

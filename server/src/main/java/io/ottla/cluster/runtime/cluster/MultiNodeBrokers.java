@@ -127,16 +127,15 @@ public final class MultiNodeBrokers implements ReassignmentContext {
       network
           .group(number)
           .leadership()
-          .ifPresent(
-              leader ->
-                  leaders.put(
-                      number,
-                      new LeaderStatus(
-                          leader.brokerId(),
-                          leader.term(),
-                          number == METADATA_GROUP
-                              ? Optional.empty()
-                              : members.dataGroup(number).diskFullReason())));
+          .ifPresent(leader ->
+              leaders.put(
+                  number,
+                  new LeaderStatus(
+                      leader.brokerId(),
+                      leader.term(),
+                      number == METADATA_GROUP
+                          ? Optional.empty()
+                          : members.dataGroup(number).diskFullReason())));
     }
     return leaders;
   }
@@ -196,12 +195,11 @@ public final class MultiNodeBrokers implements ReassignmentContext {
     // Either identity may reflect a split first. Use the older one until both do.
     return view.cluster(local.clusterId())
         .map(DeploymentView.ClusterEntry::identity)
-        .map(
-            committed ->
-                new TopologySnapshot(
-                    view.appliedIndex(),
-                    committed.dataGroupCount() < local.dataGroupCount() ? committed : local,
-                    view.topology()));
+        .map(committed ->
+            new TopologySnapshot(
+                view.appliedIndex(),
+                committed.dataGroupCount() < local.dataGroupCount() ? committed : local,
+                view.topology()));
   }
 
   @Override

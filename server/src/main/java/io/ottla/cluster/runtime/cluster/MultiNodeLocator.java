@@ -111,20 +111,16 @@ final class MultiNodeLocator extends BrokerLocator {
   @Override
   public Optional<String> reasonLeaderMayBeElsewhere() {
     return network.groups().stream()
-        .flatMap(
-            group ->
-                group.memberBrokerIds().stream()
-                    .map(this::nodeOf)
-                    .filter(
-                        node ->
-                            nodes.members().cannotCall(node)
-                                && leaderNode(group.number()).isEmpty()))
+        .flatMap(group ->
+            group.memberBrokerIds().stream()
+                .map(this::nodeOf)
+                .filter(node ->
+                    nodes.members().cannotCall(node) && leaderNode(group.number()).isEmpty()))
         .findFirst()
-        .map(
-            node ->
-                "a group has no reachable leader, and this node cannot connect to node "
-                    + node
-                    + ", which is running and may be its leader");
+        .map(node ->
+            "a group has no reachable leader, and this node cannot connect to node "
+                + node
+                + ", which is running and may be its leader");
   }
 
   @Override
@@ -158,12 +154,11 @@ final class MultiNodeLocator extends BrokerLocator {
     Topology topology = nodes.quorum().view().topology();
     return members.brokers().stream()
         .filter(this::isLocal)
-        .filter(
-            broker ->
-                topology
-                    .reassignmentOf(new BrokerName(clusterId, broker.id()))
-                    .filter(Reassignment::isHandingOver)
-                    .isEmpty())
+        .filter(broker ->
+            topology
+                .reassignmentOf(new BrokerName(clusterId, broker.id()))
+                .filter(Reassignment::isHandingOver)
+                .isEmpty())
         .filter(broker -> !isRebuildingForUnreachableNode(topology, broker))
         .toList();
   }
@@ -221,12 +216,9 @@ final class MultiNodeLocator extends BrokerLocator {
           .filter(broker -> !isLocal(broker))
           .map(broker -> nodeOf(broker.id()))
           .distinct()
-          .forEach(
-              node ->
-                  executor.execute(
-                      () ->
-                          logInfos.put(
-                              node, nodes.remoteBrokers().logInfos(node, clusterId, topicId))));
+          .forEach(node ->
+              executor.execute(() ->
+                  logInfos.put(node, nodes.remoteBrokers().logInfos(node, clusterId, topicId))));
     }
     return logInfos;
   }
@@ -251,14 +243,13 @@ final class MultiNodeLocator extends BrokerLocator {
   private static Optional<BrokerEndpoint> reportedEndpoint(int node, ClusterStatus status) {
     return status
         .kafkaAddress()
-        .map(
-            address ->
-                new BrokerEndpoint(
-                    node,
-                    true,
-                    address.host(),
-                    OptionalInt.of(address.port()),
-                    status.extraBindings()));
+        .map(address ->
+            new BrokerEndpoint(
+                node,
+                true,
+                address.host(),
+                OptionalInt.of(address.port()),
+                status.extraBindings()));
   }
 
   BrokerEndpoint localEndpoint() {

@@ -82,14 +82,13 @@ final class ProposalBuilder {
   }
 
   private void finishOpenBatches() {
-    openBatches.forEach(
-        (id, batch) -> {
-          int usedBytes = batch.builder().uncompressedSizeBytes();
-          ByteBuffer encodedBatch = batch.builder().build();
-          BatchBuilders.release(batch.builder(), batch.compression(), usedBytes);
-          commands.set(
-              batch.index(),
-              new DataCommand.Append(id.topicId(), id.partition(), encodedBatch, Optional.empty()));
-        });
+    openBatches.forEach((id, batch) -> {
+      int usedBytes = batch.builder().uncompressedSizeBytes();
+      ByteBuffer encodedBatch = batch.builder().build();
+      BatchBuilders.release(batch.builder(), batch.compression(), usedBytes);
+      commands.set(
+          batch.index(),
+          new DataCommand.Append(id.topicId(), id.partition(), encodedBatch, Optional.empty()));
+    });
   }
 }

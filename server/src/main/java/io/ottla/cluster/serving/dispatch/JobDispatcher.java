@@ -174,12 +174,11 @@ public final class JobDispatcher {
     var _ =
         accumulator
             .submit(List.of(command))
-            .thenAccept(
-                result -> {
-                  if (attempts > 1 && isRetriable(result)) {
-                    var _ = schedule(() -> submit(command, attempts - 1), RETRY_MS);
-                  }
-                });
+            .thenAccept(result -> {
+              if (attempts > 1 && isRetriable(result)) {
+                var _ = schedule(() -> submit(command, attempts - 1), RETRY_MS);
+              }
+            });
   }
 
   private static boolean isRetriable(CommandResult result) {
@@ -303,9 +302,8 @@ public final class JobDispatcher {
     WebhookTakes senders = webhooks;
     if (senders != null) {
       jobs.added()
-          .forEach(
-              (key, count) ->
-                  takes.addAll(senders.claim(key, count, TakeSource.MAX_TAKES - takes.size())));
+          .forEach((key, count) ->
+              takes.addAll(senders.claim(key, count, TakeSource.MAX_TAKES - takes.size())));
     }
   }
 

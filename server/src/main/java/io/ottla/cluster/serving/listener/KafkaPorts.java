@@ -116,10 +116,9 @@ public final class KafkaPorts {
       return List.of();
     }
     return address.extraListeners().stream()
-        .map(
-            listener ->
-                listener.binding(
-                    isMultiNode && listener.advertised().port().isPresent() ? 0 : broker - 1))
+        .map(listener ->
+            listener.binding(
+                isMultiNode && listener.advertised().port().isPresent() ? 0 : broker - 1))
         .toList();
   }
 

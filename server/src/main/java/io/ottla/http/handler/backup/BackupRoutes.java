@@ -160,13 +160,12 @@ public final class BackupRoutes {
         new BackupListJson(
             listing.bucket(),
             listing.clusters().stream()
-                .map(
-                    entry ->
-                        BackupEntryJson.of(
-                            entry,
-                            from.isEmpty()
-                                ? services.backups().erasureWarning(entry)
-                                : Optional.empty()))
+                .map(entry ->
+                    BackupEntryJson.of(
+                        entry,
+                        from.isEmpty()
+                            ? services.backups().erasureWarning(entry)
+                            : Optional.empty()))
                 .toList(),
             listing.error(),
             services.backups().restorableTopics(listing).stream()
@@ -275,9 +274,8 @@ public final class BackupRoutes {
           Instant.ofEpochMilli(record.startedAtMs()),
           status
               .progress()
-              .map(
-                  step ->
-                      new BackupProgressJson(step.phase(), step.doneBytes(), step.totalBytes())),
+              .map(step ->
+                  new BackupProgressJson(step.phase(), step.doneBytes(), step.totalBytes())),
           record.report().map(RawValue::new),
           record
               .failure()

@@ -50,16 +50,14 @@ public final class GetConsole implements RequestHandler {
   private String contentSecurityPolicy() {
     String origins =
         client.get().stream()
-            .flatMap(
-                at ->
-                    Stream.concat(Stream.of(URI.create(at.issuer())), at.tokenEndpoint().stream()))
-            .map(
-                url ->
-                    " "
-                        + url.getScheme()
-                        + "://"
-                        + url.getHost()
-                        + (url.getPort() < 0 ? "" : ":" + url.getPort()))
+            .flatMap(at ->
+                Stream.concat(Stream.of(URI.create(at.issuer())), at.tokenEndpoint().stream()))
+            .map(url ->
+                " "
+                    + url.getScheme()
+                    + "://"
+                    + url.getHost()
+                    + (url.getPort() < 0 ? "" : ":" + url.getPort()))
             .distinct()
             .collect(Collectors.joining());
     return ("default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
@@ -80,10 +78,8 @@ public final class GetConsole implements RequestHandler {
     PageFile file =
         files
             .file(path.getFirst())
-            .orElseThrow(
-                () ->
-                    new ServiceException(
-                        ErrorCode.ROUTE_NOT_FOUND, "The console has no such file."));
+            .orElseThrow(() ->
+                new ServiceException(ErrorCode.ROUTE_NOT_FOUND, "The console has no such file."));
     return file.replyTo(request.headers(), contentSecurityPolicy());
   }
 }

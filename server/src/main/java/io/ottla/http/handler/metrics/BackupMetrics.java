@@ -21,15 +21,13 @@ final class BackupMetrics {
       bucket
           .get()
           .counters()
-          .forEach(
-              (operation, counters) ->
-                  addRequests(scrape, operation.name().toLowerCase(Locale.ROOT), counters));
+          .forEach((operation, counters) ->
+              addRequests(scrape, operation.name().toLowerCase(Locale.ROOT), counters));
       backups.archivers().forEach((cluster, archiver) -> addCluster(scrape, cluster, archiver));
       backups
           .overdueErasures()
-          .forEach(
-              (cluster, isOverdue) ->
-                  scrape.add(Metric.BACKUP_ERASURE_OVERDUE, isOverdue, cluster));
+          .forEach((cluster, isOverdue) ->
+              scrape.add(Metric.BACKUP_ERASURE_OVERDUE, isOverdue, cluster));
     }
   }
 

@@ -65,11 +65,10 @@ final class DeploymentMetrics {
       addErasure(cluster);
       addLimits(name, cluster.limits());
     }
-    disks.forEach(
-        (directory, space) -> {
-          scrape.add(Metric.DISK_FREE, space.usableBytes(), directory);
-          scrape.add(Metric.DISK_RESERVE, space.reserveBytes(), directory);
-        });
+    disks.forEach((directory, space) -> {
+      scrape.add(Metric.DISK_FREE, space.usableBytes(), directory);
+      scrape.add(Metric.DISK_RESERVE, space.reserveBytes(), directory);
+    });
   }
 
   /** Adds the metrics of the cache of offloaded segments. */
@@ -115,9 +114,8 @@ final class DeploymentMetrics {
     }
     limits
         .rejections()
-        .forEach(
-            (kind, count) ->
-                scrape.add(Metric.STATE_REJECTIONS, count, cluster, kind.publicName()));
+        .forEach((kind, count) ->
+            scrape.add(Metric.STATE_REJECTIONS, count, cluster, kind.publicName()));
   }
 
   private void addGroup(String cluster, GroupStats group) {
@@ -177,20 +175,18 @@ final class DeploymentMetrics {
     }
     traffic.retainTopics(labelsByTopic::containsKey);
     Map<UUID, TopicTraffic.TrafficCounts> counts = traffic.topics();
-    counts.forEach(
-        (id, topicCounts) -> {
-          String[] labels = labelsByTopic.get(id);
-          if (labels != null) {
-            scrape.add(metric, value.applyAsLong(topicCounts), labels);
-          }
-        });
+    counts.forEach((id, topicCounts) -> {
+      String[] labels = labelsByTopic.get(id);
+      if (labels != null) {
+        scrape.add(metric, value.applyAsLong(topicCounts), labels);
+      }
+    });
     if (labelsByTopic.size() <= TopicTraffic.MAX_TOPICS) {
-      labelsByTopic.forEach(
-          (id, labels) -> {
-            if (!counts.containsKey(id)) {
-              scrape.add(metric, 0, labels);
-            }
-          });
+      labelsByTopic.forEach((id, labels) -> {
+        if (!counts.containsKey(id)) {
+          scrape.add(metric, 0, labels);
+        }
+      });
     }
     if (traffic.others().events() > 0) {
       scrape.add(metric, value.applyAsLong(traffic.others()), Scrape.OTHER, Scrape.OTHER);

@@ -136,9 +136,8 @@ public final class GetMetrics implements RequestHandler {
   private void addCertificates(Scrape scrape) {
     counts
         .certificates()
-        .forEach(
-            (audience, expiry) ->
-                scrape.add(Metric.CERTIFICATE_EXPIRY, expiry.get().getEpochSecond(), audience));
+        .forEach((audience, expiry) ->
+            scrape.add(Metric.CERTIFICATE_EXPIRY, expiry.get().getEpochSecond(), audience));
   }
 
   private MetricSnapshots snapshots(Optional<Set<String>> names) {
@@ -166,9 +165,8 @@ public final class GetMetrics implements RequestHandler {
     services
         .transactionCounts()
         .completed()
-        .forEach(
-            (labels, count) ->
-                scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
+        .forEach((labels, count) ->
+            scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
     scrape.set(Metric.TRANSACTION_TIME, services.transactionCounts().httpLatencyNanos());
     addKafka(scrape, services.kafkaMetrics());
     services.statsCollector().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
@@ -223,24 +221,21 @@ public final class GetMetrics implements RequestHandler {
   private void addRequests(Scrape scrape) {
     counts
         .routed()
-        .forEach(
-            (route, responses) ->
-                responses
-                    .asMap()
-                    .forEach(
-                        (status, count) ->
-                            scrape.add(
-                                Metric.REQUESTS,
-                                count.sum(),
-                                route.method(),
-                                path(route),
-                                status.toString())));
+        .forEach((route, responses) ->
+            responses
+                .asMap()
+                .forEach((status, count) ->
+                    scrape.add(
+                        Metric.REQUESTS,
+                        count.sum(),
+                        route.method(),
+                        path(route),
+                        status.toString())));
     counts
         .unrouted()
         .asMap()
-        .forEach(
-            (status, count) ->
-                scrape.add(Metric.REQUESTS, count.sum(), "none", "none", status.toString()));
+        .forEach((status, count) ->
+            scrape.add(Metric.REQUESTS, count.sum(), "none", "none", status.toString()));
     counts
         .problems()
         .asMap()
@@ -324,13 +319,12 @@ public final class GetMetrics implements RequestHandler {
           cluster.name());
       leader
           .partitions()
-          .forEach(
-              partition ->
-                  scrape.add(
-                      Metric.UNSTABLE_EVENTS,
-                      Math.max(0, partition.endOffset() - partition.lastStableOffset()),
-                      cluster.name(),
-                      partition.topicName()));
+          .forEach(partition ->
+              scrape.add(
+                  Metric.UNSTABLE_EVENTS,
+                  Math.max(0, partition.endOffset() - partition.lastStableOffset()),
+                  cluster.name(),
+                  partition.topicName()));
     }
     scrape.add(Metric.TRANSACTION_OLDEST, (nowMs - openSinceMs) / 1e3, cluster.name());
     scrape.add(Metric.OUTBOX_OLDEST, (nowMs - pendingSinceMs) / 1e3, cluster.name());
@@ -364,9 +358,8 @@ public final class GetMetrics implements RequestHandler {
     }
     nodes
         .clockSkews()
-        .forEach(
-            (id, skew) ->
-                scrape.add(Metric.NODE_CLOCK_SKEW, skew.toMillis() / 1e3, Integer.toString(id)));
+        .forEach((id, skew) ->
+            scrape.add(Metric.NODE_CLOCK_SKEW, skew.toMillis() / 1e3, Integer.toString(id)));
     scrape.add(Metric.CONTROLLER_REACHABLE, nodes.quorum().isControllerReachable());
     scrape.add(Metric.NODE_VIEW_AGE, nodes.quorum().freshness().age().toMillis() / 1e3);
     addPlacement(scrape, nodes);

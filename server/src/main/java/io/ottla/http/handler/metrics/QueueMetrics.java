@@ -112,9 +112,8 @@ final class QueueMetrics {
   }
 
   private void addOutcomes(String label, Map<String, Long> outcomes) {
-    outcomes.forEach(
-        (outcome, count) ->
-            scrape.add(Metric.QUEUE_OUTCOMES, count, cluster.name(), label, outcome));
+    outcomes.forEach((outcome, count) ->
+        scrape.add(Metric.QUEUE_OUTCOMES, count, cluster.name(), label, outcome));
   }
 
   /** Adds nothing if the age is unknown. */

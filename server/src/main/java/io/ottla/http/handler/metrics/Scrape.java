@@ -90,15 +90,13 @@ final class Scrape {
   private static MetricSnapshot snapshot(Metric metric, Map<List<String>, Double> series) {
     if (metric.type() == MetricType.COUNTER) {
       List<CounterDataPointSnapshot> points = new ArrayList<>(series.size());
-      series.forEach(
-          (labels, value) ->
-              points.add(new CounterDataPointSnapshot(value, labels(metric, labels), null, 0)));
+      series.forEach((labels, value) ->
+          points.add(new CounterDataPointSnapshot(value, labels(metric, labels), null, 0)));
       return new CounterSnapshot(metadata(metric), points);
     }
     List<GaugeDataPointSnapshot> points = new ArrayList<>(series.size());
-    series.forEach(
-        (labels, value) ->
-            points.add(new GaugeDataPointSnapshot(value, labels(metric, labels), null)));
+    series.forEach((labels, value) ->
+        points.add(new GaugeDataPointSnapshot(value, labels(metric, labels), null)));
     return new GaugeSnapshot(metadata(metric), points);
   }
 
@@ -106,14 +104,13 @@ final class Scrape {
       Metric metric, Map<List<String>, Histogram.Snapshot> series) {
     double scale = metric.fullName().endsWith(SECONDS_SUFFIX) ? NANOS_PER_SECOND : 1;
     List<HistogramDataPointSnapshot> points = new ArrayList<>(series.size());
-    series.forEach(
-        (labels, snapshot) ->
-            points.add(
-                HistogramDataPointSnapshot.builder()
-                    .classicHistogramBuckets(buckets(snapshot, scale))
-                    .sum(snapshot.sum() / scale)
-                    .labels(labels(metric, labels))
-                    .build()));
+    series.forEach((labels, snapshot) ->
+        points.add(
+            HistogramDataPointSnapshot.builder()
+                .classicHistogramBuckets(buckets(snapshot, scale))
+                .sum(snapshot.sum() / scale)
+                .labels(labels(metric, labels))
+                .build()));
     return new HistogramSnapshot(metadata(metric), points);
   }
 

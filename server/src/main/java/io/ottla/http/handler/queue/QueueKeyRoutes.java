@@ -75,9 +75,8 @@ public final class QueueKeyRoutes {
               .queues(permissions, Action.CONSUME)
               .authorizedView(queue.cluster(), queue.queue())
               .partition(backlog.partition().topic().name(), backlog.partition().key().partition())
-              .flatMap(
-                  partition ->
-                      services.queueReader().readKey(partition, backlog.key().headOffset()))
+              .flatMap(partition ->
+                  services.queueReader().readKey(partition, backlog.key().headOffset()))
               .filter(bytes -> bytes.length <= MAX_REPORTED_KEY_BYTES);
       keys.add(BlockedKeyJson.of(backlog, key));
     }

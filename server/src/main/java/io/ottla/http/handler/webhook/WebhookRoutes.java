@@ -220,10 +220,8 @@ public final class WebhookRoutes {
     List<ServedQueue> selected =
         matches.stream()
             .filter(queue -> wantedState.map(stateOf.apply(queue).text()::equals).orElse(true))
-            .filter(
-                queue ->
-                    condition.isEmpty()
-                        || summary.orElseThrow().hasCondition(queue, condition.get()))
+            .filter(queue ->
+                condition.isEmpty() || summary.orElseThrow().hasCondition(queue, condition.get()))
             .toList();
     Page<ServedQueue> page =
         requested.select(isSummary ? Stream.empty() : selected.stream(), QueueRoutes::sortKey);
@@ -260,11 +258,10 @@ public final class WebhookRoutes {
     return services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")).stream()
         .filter(queue -> queue.queue().webhook().isPresent())
         .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
-        .filter(
-            queue ->
-                containsText.test(queue.queue().name())
-                    || (containsText.test(queue.queue().webhook().orElseThrow().url())
-                        && managed.mayManage(queue)))
+        .filter(queue ->
+            containsText.test(queue.queue().name())
+                || (containsText.test(queue.queue().webhook().orElseThrow().url())
+                    && managed.mayManage(queue)))
         .toList();
   }
 

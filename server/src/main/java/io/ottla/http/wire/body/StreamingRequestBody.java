@@ -172,27 +172,25 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
    */
   public void readAsync(Runnable task) {
     Claimant claimant = Claimant.current();
-    startReader(
-        () -> {
-          claimant.run(task);
-          discardRemaining();
-        });
+    startReader(() -> {
+      claimant.run(task);
+      discardRemaining();
+    });
   }
 
   private Thread startReader(Runnable task) {
     Thread thread =
         Thread.ofVirtual()
             .name("body-reader")
-            .start(
-                () -> {
-                  try {
-                    task.run();
-                  } catch (RuntimeException | Error e) {
-                    LOG.error("failed to read request body", e);
-                  } finally {
-                    closeDecoder();
-                  }
-                });
+            .start(() -> {
+              try {
+                task.run();
+              } catch (RuntimeException | Error e) {
+                LOG.error("failed to read request body", e);
+              } finally {
+                closeDecoder();
+              }
+            });
     readerThread = thread;
     return thread;
   }

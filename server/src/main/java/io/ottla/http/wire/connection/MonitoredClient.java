@@ -51,12 +51,11 @@ public final class MonitoredClient implements AutoCloseable {
   /** Makes Jetty report a failure of the request, and tolerate a handler that waits for long. */
   public void listenForFailures() {
     request.addIdleTimeoutListener(_ -> false);
-    request.addFailureListener(
-        _ -> {
-          if (isMultiplexed()) {
-            notifyDisconnected();
-          }
-        });
+    request.addFailureListener(_ -> {
+      if (isMultiplexed()) {
+        notifyDisconnected();
+      }
+    });
   }
 
   public ClientConnection connection() {

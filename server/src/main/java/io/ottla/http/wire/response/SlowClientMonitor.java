@@ -192,22 +192,20 @@ public final class SlowClientMonitor implements AutoCloseable {
 
   private void expireRequests(Duration timeout, ServiceError error) {
     long now = nanoTime.getAsLong();
-    receiving.forEach(
-        (receiver, startNanos) -> {
-          if (now - startNanos > timeout.toNanos()) {
-            receiver.expire(error);
-          }
-        });
+    receiving.forEach((receiver, startNanos) -> {
+      if (now - startNanos > timeout.toNanos()) {
+        receiver.expire(error);
+      }
+    });
   }
 
   private void closeStalled(Duration timeout) {
     long now = nanoTime.getAsLong();
-    pendingWrites.forEach(
-        (client, startNanos) -> {
-          if (now - startNanos > timeout.toNanos()) {
-            client.disconnect(); // the writing thread then calls endWrite()
-          }
-        });
+    pendingWrites.forEach((client, startNanos) -> {
+      if (now - startNanos > timeout.toNanos()) {
+        client.disconnect(); // the writing thread then calls endWrite()
+      }
+    });
   }
 
   @Override

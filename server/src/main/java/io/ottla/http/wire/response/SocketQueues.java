@@ -106,18 +106,16 @@ final class SocketQueues {
   private Snapshot scan() throws IOException {
     long startNanos = System.nanoTime();
     Map<String, Long> unacked = new HashMap<>();
-    forEachConnection(
-        (endpoints, queues) -> {
-          long bytes = Long.parseLong(queues, 0, queues.indexOf(':'), HEX);
-          if (bytes > 0) {
-            unacked.put(endpoints, bytes);
-          }
-        });
+    forEachConnection((endpoints, queues) -> {
+      long bytes = Long.parseLong(queues, 0, queues.indexOf(':'), HEX);
+      if (bytes > 0) {
+        unacked.put(endpoints, bytes);
+      }
+    });
     Map<String, Long> unread = new HashMap<>();
-    forEachConnection(
-        (endpoints, queues) ->
-            unread.put(
-                endpoints, Long.parseLong(queues, queues.indexOf(':') + 1, queues.length(), HEX)));
+    forEachConnection((endpoints, queues) ->
+        unread.put(
+            endpoints, Long.parseLong(queues, queues.indexOf(':') + 1, queues.length(), HEX)));
     long endNanos = System.nanoTime();
     long backoffNanos = Math.min(SCAN_BACKOFF_FACTOR * (endNanos - startNanos), MAX_BACKOFF_NANOS);
     return new Snapshot(startNanos, endNanos + backoffNanos, unacked, unread);

@@ -100,9 +100,8 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
     var placement = new TopicPartitions(cluster, brokers);
     List<MetadataResponsePartition> current = placement.of(topic);
     if (targets.stream()
-        .allMatch(
-            target ->
-                target.replicas().equals(current.get(target.partitionIndex()).replicaNodes()))) {
+        .allMatch(target ->
+            target.replicas().equals(current.get(target.partitionIndex()).replicaNodes()))) {
       return ApiError.NONE;
     }
     Set<Integer> knownIds = new HashSet<>(placement.replicaIds());

@@ -31,15 +31,14 @@ final class DescribeCluster implements Handler<DescribeClusterRequestData> {
     Brokers brokers = Brokers.of(call.broker());
     brokers
         .listed()
-        .forEach(
-            broker ->
-                response
-                    .brokers()
-                    .add(
-                        new DescribeClusterBroker()
-                            .setBrokerId(broker.id())
-                            .setHost(broker.host())
-                            .setPort(broker.port().orElseThrow())));
+        .forEach(broker ->
+            response
+                .brokers()
+                .add(
+                    new DescribeClusterBroker()
+                        .setBrokerId(broker.id())
+                        .setHost(broker.host())
+                        .setPort(broker.port().orElseThrow())));
     return new Response.Ready(
         new DescribeClusterResponse(
             response

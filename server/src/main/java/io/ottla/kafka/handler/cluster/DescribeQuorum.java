@@ -74,11 +74,10 @@ final class DescribeQuorum implements Handler<DescribeQuorumRequestData> {
             .setLeaderId(leader.brokerId())
             .setLeaderEpoch(Math.toIntExact(leader.term()))
             .setHighWatermark(endOffset(committed));
-    indexes.forEach(
-        (broker, index) ->
-            quorum
-                .currentVoters()
-                .add(new ReplicaState().setReplicaId(broker).setLogEndOffset(endOffset(index))));
+    indexes.forEach((broker, index) ->
+        quorum
+            .currentVoters()
+            .add(new ReplicaState().setReplicaId(broker).setLogEndOffset(endOffset(index))));
     return quorum;
   }
 

@@ -66,9 +66,8 @@ final class ElectLeaders implements Handler<ElectLeadersRequestData> {
   private static ReplicaElectionResult topicResult(
       Call<ElectLeadersRequestData> call, String topic, Stream<Integer> partitions) {
     var result = new ReplicaElectionResult().setTopic(topic);
-    partitions.forEach(
-        partition ->
-            result.partitionResult().add(check(call, topic, partition).setPartitionId(partition)));
+    partitions.forEach(partition ->
+        result.partitionResult().add(check(call, topic, partition).setPartitionId(partition)));
     return result;
   }
 

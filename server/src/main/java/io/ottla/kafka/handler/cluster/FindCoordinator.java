@@ -106,19 +106,15 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
   private static Coordinator dataGroupLeader(ServingCluster cluster, Brokers brokers, String key) {
     return brokers
         .leaderOf(GroupCoordinators.dataGroupOf(key, cluster.coordinatorCount()))
-        .map(
-            broker ->
-                new Coordinator()
-                    .setKey(key)
-                    .setNodeId(broker.id())
-                    .setHost(broker.host())
-                    .setPort(broker.port().orElseThrow()))
-        .orElseGet(
-            () ->
-                errorResult(
-                    key,
-                    Errors.COORDINATOR_NOT_AVAILABLE,
-                    "the coordinator is currently unavailable"));
+        .map(broker ->
+            new Coordinator()
+                .setKey(key)
+                .setNodeId(broker.id())
+                .setHost(broker.host())
+                .setPort(broker.port().orElseThrow()))
+        .orElseGet(() ->
+            errorResult(
+                key, Errors.COORDINATOR_NOT_AVAILABLE, "the coordinator is currently unavailable"));
   }
 
   private static Coordinator errorResult(String key, Errors error, String message) {

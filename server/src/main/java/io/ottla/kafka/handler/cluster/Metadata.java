@@ -106,15 +106,14 @@ final class Metadata implements Handler<MetadataRequestData> {
             .setControllerId(brokers.controllerId());
     brokers
         .listed()
-        .forEach(
-            broker ->
-                response
-                    .brokers()
-                    .add(
-                        new MetadataResponseBroker()
-                            .setNodeId(broker.id())
-                            .setHost(broker.host())
-                            .setPort(broker.port().orElseThrow())));
+        .forEach(broker ->
+            response
+                .brokers()
+                .add(
+                    new MetadataResponseBroker()
+                        .setNodeId(broker.id())
+                        .setHost(broker.host())
+                        .setPort(broker.port().orElseThrow())));
     VisibleTopics visibleTopics =
         new VisibleTopics(
             cluster,
@@ -207,9 +206,8 @@ final class Metadata implements Handler<MetadataRequestData> {
       }
       return view.topic(name)
           .map(this::describe)
-          .orElseGet(
-              () ->
-                  errorResult(missingTopicError(Errors.UNKNOWN_TOPIC_OR_PARTITION)).setName(name));
+          .orElseGet(() ->
+              errorResult(missingTopicError(Errors.UNKNOWN_TOPIC_OR_PARTITION)).setName(name));
     }
 
     private MetadataResponseTopic byId(Uuid id) {
@@ -218,11 +216,8 @@ final class Metadata implements Handler<MetadataRequestData> {
       return topic
           .filter(existing -> authorization.allowsTopic(cluster.name(), existing.name()))
           .map(this::describe)
-          .orElseGet(
-              () ->
-                  errorResult(missingTopicError(Errors.UNKNOWN_TOPIC_ID))
-                      .setName(null)
-                      .setTopicId(id));
+          .orElseGet(() ->
+              errorResult(missingTopicError(Errors.UNKNOWN_TOPIC_ID)).setName(null).setTopicId(id));
     }
 
     /**

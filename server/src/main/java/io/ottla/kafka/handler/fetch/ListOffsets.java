@@ -46,10 +46,8 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
         call.body().topics().stream()
             .flatMap(topic -> topic.partitions().stream())
             .map(partition -> offsetSpec(partition.timestamp()))
-            .anyMatch(
-                spec ->
-                    spec instanceof OffsetSpec.ForTimestamp
-                        || spec instanceof OffsetSpec.MaxTimestamp);
+            .anyMatch(spec ->
+                spec instanceof OffsetSpec.ForTimestamp || spec instanceof OffsetSpec.MaxTimestamp);
     return readsLog ? withPermit.handle(call) : list(call);
   }
 

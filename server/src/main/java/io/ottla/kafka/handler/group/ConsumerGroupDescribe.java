@@ -117,21 +117,20 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
     Map<UUID, TopicPartitions> byTopic = new TreeMap<>();
     member
         .owned()
-        .forEach(
-            (partition, ownership) -> {
-              if (filter.test(ownership)) {
-                byTopic
-                    .computeIfAbsent(
-                        partition.topicId(),
-                        id ->
-                            new TopicPartitions()
-                                .setTopicId(TopicNames.toKafkaUuid(id))
-                                .setTopicName(ownership.topic())
-                                .setPartitions(new ArrayList<>()))
-                    .partitions()
-                    .add(partition.partition());
-              }
-            });
+        .forEach((partition, ownership) -> {
+          if (filter.test(ownership)) {
+            byTopic
+                .computeIfAbsent(
+                    partition.topicId(),
+                    id ->
+                        new TopicPartitions()
+                            .setTopicId(TopicNames.toKafkaUuid(id))
+                            .setTopicName(ownership.topic())
+                            .setPartitions(new ArrayList<>()))
+                .partitions()
+                .add(partition.partition());
+          }
+        });
     return new Assignment().setTopicPartitions(List.copyOf(byTopic.values()));
   }
 }

@@ -130,18 +130,16 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
 
   private static Assignment toAssignment(Set<TopicPartition> assigned) {
     Map<UUID, List<Integer>> byTopic = new TreeMap<>();
-    assigned.forEach(
-        partition ->
-            byTopic
-                .computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
-                .add(partition.partition()));
+    assigned.forEach(partition ->
+        byTopic
+            .computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
+            .add(partition.partition()));
     List<TopicPartitions> topics = new ArrayList<>();
-    byTopic.forEach(
-        (id, partitions) ->
-            topics.add(
-                new TopicPartitions()
-                    .setTopicId(TopicNames.toKafkaUuid(id))
-                    .setPartitions(partitions)));
+    byTopic.forEach((id, partitions) ->
+        topics.add(
+            new TopicPartitions()
+                .setTopicId(TopicNames.toKafkaUuid(id))
+                .setPartitions(partitions)));
     return new Assignment().setTopicPartitions(topics);
   }
 

@@ -81,18 +81,16 @@ final class ConsumerProtocolCodec {
   /** Encodes an assignment of the given partitions. */
   static byte[] encodeAssignment(Collection<NamedTopicPartition> partitions) {
     Map<String, List<Integer>> byTopic = new TreeMap<>();
-    partitions.forEach(
-        partition ->
-            byTopic
-                .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
-                .add(partition.partition()));
+    partitions.forEach(partition ->
+        byTopic
+            .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
+            .add(partition.partition()));
     var topics = new ConsumerProtocolAssignment.TopicPartitionCollection();
-    byTopic.forEach(
-        (topic, indexes) ->
-            topics.add(
-                new ConsumerProtocolAssignment.TopicPartition()
-                    .setTopic(topic)
-                    .setPartitions(indexes)));
+    byTopic.forEach((topic, indexes) ->
+        topics.add(
+            new ConsumerProtocolAssignment.TopicPartition()
+                .setTopic(topic)
+                .setPartitions(indexes)));
     return encode(new ConsumerProtocolAssignment().setAssignedPartitions(topics));
   }
 

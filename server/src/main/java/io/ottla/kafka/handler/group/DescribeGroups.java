@@ -89,21 +89,19 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
             .setProtocolType(GroupStates.protocolType(group));
     return group
         .classic()
-        .map(
-            classic ->
-                description
-                    .setProtocolData(classic.protocolName())
-                    .setMembers(
-                        classic.members().stream().map(DescribeGroups::describeMember).toList()))
-        .orElseGet(
-            () ->
-                description
-                    .setProtocolData("ottla")
-                    .setMembers(
-                        group.persisted().members().values().stream()
-                            .filter(Member::active)
-                            .map(DescribeGroups::describeMember)
-                            .toList()));
+        .map(classic ->
+            description
+                .setProtocolData(classic.protocolName())
+                .setMembers(
+                    classic.members().stream().map(DescribeGroups::describeMember).toList()))
+        .orElseGet(() ->
+            description
+                .setProtocolData("ottla")
+                .setMembers(
+                    group.persisted().members().values().stream()
+                        .filter(Member::active)
+                        .map(DescribeGroups::describeMember)
+                        .toList()));
   }
 
   private static DescribedGroupMember describeMember(ClassicDescription.DescribedMember member) {
@@ -119,9 +117,8 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
   private static DescribedGroupMember describeMember(Member member) {
     List<NamedTopicPartition> owned =
         member.owned().entrySet().stream()
-            .map(
-                entry ->
-                    new NamedTopicPartition(entry.getValue().topic(), entry.getKey().partition()))
+            .map(entry ->
+                new NamedTopicPartition(entry.getValue().topic(), entry.getKey().partition()))
             .toList();
     MemberClient client = MemberClient.of(member);
     return new DescribedGroupMember()

@@ -146,13 +146,12 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
           joined.members().stream().mapToLong(peer -> peer.metadata().sizeBytes()).sum());
       joined
           .members()
-          .forEach(
-              peer ->
-                  members.add(
-                      new JoinGroupResponseMember()
-                          .setMemberId(peer.memberId())
-                          .setGroupInstanceId(peer.instanceId().orElse(null))
-                          .setMetadata(peer.metadata().toBytes())));
+          .forEach(peer ->
+              members.add(
+                  new JoinGroupResponseMember()
+                      .setMemberId(peer.memberId())
+                      .setGroupInstanceId(peer.instanceId().orElse(null))
+                      .setMetadata(peer.metadata().toBytes())));
     }
     var response =
         new JoinGroupResponseData()

@@ -34,10 +34,8 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
         new ClassicRequest.Leave(
             body.groupId(),
             members.stream()
-                .map(
-                    m ->
-                        new RequestingMember(
-                            m.memberId(), Optional.ofNullable(m.groupInstanceId())))
+                .map(m ->
+                    new RequestingMember(m.memberId(), Optional.ofNullable(m.groupInstanceId())))
                 .toList());
     var reply =
         call.services().groupMembership(call.permissions()).leave(call.broker().cluster(), request);

@@ -60,14 +60,13 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     } else {
       request
           .topics()
-          .forEach(
-              topic ->
-                  group
-                      .topics()
-                      .add(
-                          new OffsetFetchRequestTopics()
-                              .setName(topic.name())
-                              .setPartitionIndexes(topic.partitionIndexes())));
+          .forEach(topic ->
+              group
+                  .topics()
+                  .add(
+                      new OffsetFetchRequestTopics()
+                          .setName(topic.name())
+                          .setPartitionIndexes(topic.partitionIndexes())));
     }
     return new Response.Ready(
         new OffsetFetchResponse(
@@ -117,16 +116,13 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
         unstable.isEmpty() ? List.<OffsetFetchResponseTopics>of() : topics) {
       String name = names.name(topic.name(), topic.topicId());
       topic.partitions().stream()
-          .filter(
-              partition ->
-                  partition.errorCode() == Errors.NONE.code()
-                      && unstable.contains(
-                          new NamedTopicPartition(name, partition.partitionIndex())))
-          .forEach(
-              partition ->
-                  partition
-                      .setCommittedOffset(NO_OFFSET)
-                      .setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code()));
+          .filter(partition ->
+              partition.errorCode() == Errors.NONE.code()
+                  && unstable.contains(new NamedTopicPartition(name, partition.partitionIndex())))
+          .forEach(partition ->
+              partition
+                  .setCommittedOffset(NO_OFFSET)
+                  .setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code()));
     }
     return topics;
   }
@@ -137,11 +133,10 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
       RequestBudget budget) {
     budget.reserveElements(committed.size());
     Map<String, List<OffsetFetchResponsePartitions>> byTopic = new LinkedHashMap<>();
-    committed.forEach(
-        (partition, offset) ->
-            byTopic
-                .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
-                .add(partitionResponse(partition.partition(), offset)));
+    committed.forEach((partition, offset) ->
+        byTopic
+            .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
+            .add(partitionResponse(partition.partition(), offset)));
     List<OffsetFetchResponseTopics> topics = new ArrayList<>();
     byTopic.forEach(
         (name, partitions) -> topics.add(topicResponse(name, names.id(name), partitions)));
@@ -155,24 +150,21 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
       Predicate<String> isAuthorized) {
     Set<NamedTopicPartition> seen = new HashSet<>();
     return requested.stream()
-        .map(
-            topic -> {
-              String name = names.name(topic.name(), topic.topicId());
-              boolean isUnknown = names.byId() && name.equals(TopicNames.UNKNOWN);
-              Errors authorizationError =
-                  isAuthorized.test(name) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
-              Errors error = isUnknown ? Errors.UNKNOWN_TOPIC_ID : authorizationError;
-              return topicResponse(
-                  topic.name(),
-                  topic.topicId(),
-                  topic.partitionIndexes().stream()
-                      .filter(i -> isUnknown || seen.add(new NamedTopicPartition(name, i)))
-                      .map(
-                          i ->
-                              partitionResponse(i, committed.get(new NamedTopicPartition(name, i))))
-                      .map(partition -> partition.setErrorCode(error.code()))
-                      .toList());
-            })
+        .map(topic -> {
+          String name = names.name(topic.name(), topic.topicId());
+          boolean isUnknown = names.byId() && name.equals(TopicNames.UNKNOWN);
+          Errors authorizationError =
+              isAuthorized.test(name) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
+          Errors error = isUnknown ? Errors.UNKNOWN_TOPIC_ID : authorizationError;
+          return topicResponse(
+              topic.name(),
+              topic.topicId(),
+              topic.partitionIndexes().stream()
+                  .filter(i -> isUnknown || seen.add(new NamedTopicPartition(name, i)))
+                  .map(i -> partitionResponse(i, committed.get(new NamedTopicPartition(name, i))))
+                  .map(partition -> partition.setErrorCode(error.code()))
+                  .toList());
+        })
         .toList();
   }
 
@@ -200,26 +192,22 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
       response.setErrorCode(Errors.NONE.code());
       topics =
           request.topics().stream()
-              .map(
-                  topic ->
-                      topicResponse(
-                          topic.name(),
-                          Uuid.ZERO_UUID,
-                          topic.partitionIndexes().stream()
-                              .map(i -> partitionResponse(i, null).setErrorCode(result.errorCode()))
-                              .toList()))
+              .map(topic ->
+                  topicResponse(
+                      topic.name(),
+                      Uuid.ZERO_UUID,
+                      topic.partitionIndexes().stream()
+                          .map(i -> partitionResponse(i, null).setErrorCode(result.errorCode()))
+                          .toList()))
               .toList();
     }
     return response.setTopics(
         topics.stream()
-            .map(
-                topic ->
-                    new OffsetFetchResponseTopic()
-                        .setName(topic.name())
-                        .setPartitions(
-                            topic.partitions().stream()
-                                .map(OffsetFetch::toLegacyPartition)
-                                .toList()))
+            .map(topic ->
+                new OffsetFetchResponseTopic()
+                    .setName(topic.name())
+                    .setPartitions(
+                        topic.partitions().stream().map(OffsetFetch::toLegacyPartition).toList()))
             .toList());
   }
 

@@ -75,13 +75,12 @@ final class Produce implements Handler<ProduceRequestData> {
         call.services()
             .appendBatches(call.permissions())
             .begin(call.broker().cluster(), batches, deadlineNanos);
-    return new Response.Pending(
-        () -> {
-          response.complete(batches, pending.await());
-          return request.acks() == 0
-              ? response.acksZeroResponse()
-              : new Response.Ready(new ProduceResponse(response.body()));
-        });
+    return new Response.Pending(() -> {
+      response.complete(batches, pending.await());
+      return request.acks() == 0
+          ? response.acksZeroResponse()
+          : new Response.Ready(new ProduceResponse(response.body()));
+    });
   }
 
   /**

@@ -107,11 +107,10 @@ final class ProduceResponses {
     response.setRecordErrors(
         rejection.recordIndexes().stream()
             .limit(Math.max(1, MAX_RECORD_ERRORS - recordErrorCount))
-            .map(
-                index ->
-                    new BatchIndexAndErrorMessage()
-                        .setBatchIndex(index)
-                        .setBatchIndexErrorMessage(rejection.detail()))
+            .map(index ->
+                new BatchIndexAndErrorMessage()
+                    .setBatchIndex(index)
+                    .setBatchIndexErrorMessage(rejection.detail()))
             .toList());
     recordErrorCount += response.recordErrors().size();
     rejection

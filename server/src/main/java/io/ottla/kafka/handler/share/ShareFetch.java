@@ -247,11 +247,10 @@ final class ShareFetch {
     }
     // Only the leader acquires records, but any broker accepts acks, and forwards them to it.
     ServedQueue fetched =
-        queue.filtered(
-            partition ->
-                mayAcquire
-                    && subscribed.contains(partition.id())
-                    && call.broker().isLeaderOf(partition.group().number()));
+        queue.filtered(partition ->
+            mayAcquire
+                && subscribed.contains(partition.id())
+                && call.broker().isLeaderOf(partition.group().number()));
     Set<PartitionId> fetchedIds =
         fetched.partitions().stream().map(QueuePartition::id).collect(Collectors.toSet());
     Set<PartitionId> unavailable = new HashSet<>(limits.maxEvents() == 0 ? Set.of() : subscribed);

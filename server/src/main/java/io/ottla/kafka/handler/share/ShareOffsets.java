@@ -127,11 +127,10 @@ final class ShareOffsets {
         ApiError error =
             queue
                 .partition(topic.topicName(), requested.partitionIndex())
-                .map(
-                    partition ->
-                        seen.add(partition.key())
-                            ? reset(partition, requested.startOffset())
-                            : new ApiError(Errors.INVALID_REQUEST))
+                .map(partition ->
+                    seen.add(partition.key())
+                        ? reset(partition, requested.startOffset())
+                        : new ApiError(Errors.INVALID_REQUEST))
                 .orElse(new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION));
         var result =
             new AlterShareGroupOffsetsResponsePartition()

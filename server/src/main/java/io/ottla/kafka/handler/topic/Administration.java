@@ -93,9 +93,8 @@ public final class Administration {
     return call.services().describeClusters(call.permissions()).describeAll().stream()
         .filter(cluster -> cluster.clusterId().equals(id))
         .findAny()
-        .orElseThrow(
-            () ->
-                new ServiceException(ErrorCode.FORBIDDEN, "not authorized to access this cluster"));
+        .orElseThrow(() ->
+            new ServiceException(ErrorCode.FORBIDDEN, "not authorized to access this cluster"));
   }
 
   /**
@@ -147,14 +146,13 @@ public final class Administration {
         .filter(ErrorDetail.Field.class::isInstance)
         .map(attribute -> ((ErrorDetail.Field) attribute).name())
         .findAny()
-        .map(
-            field ->
-                switch (field) {
-                  case "name" -> Errors.INVALID_TOPIC_EXCEPTION;
-                  case "partitions" -> Errors.INVALID_PARTITIONS;
-                  case "replication_factor" -> Errors.INVALID_REPLICATION_FACTOR;
-                  default -> Errors.INVALID_CONFIG;
-                })
+        .map(field ->
+            switch (field) {
+              case "name" -> Errors.INVALID_TOPIC_EXCEPTION;
+              case "partitions" -> Errors.INVALID_PARTITIONS;
+              case "replication_factor" -> Errors.INVALID_REPLICATION_FACTOR;
+              default -> Errors.INVALID_CONFIG;
+            })
         .orElse(Errors.INVALID_REQUEST);
   }
 

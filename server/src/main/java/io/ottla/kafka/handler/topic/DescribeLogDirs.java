@@ -55,9 +55,8 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
     var directory = new DescribeLogDirsResult().setLogDir(broker.directory());
     broker
         .space()
-        .ifPresent(
-            space ->
-                directory.setTotalBytes(space.totalBytes()).setUsableBytes(space.usableBytes()));
+        .ifPresent(space ->
+            directory.setTotalBytes(space.totalBytes()).setUsableBytes(space.usableBytes()));
     return directory;
   }
 

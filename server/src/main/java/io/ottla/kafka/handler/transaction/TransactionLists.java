@@ -53,28 +53,23 @@ final class TransactionLists {
     Set<Long> producerIdFilters = new HashSet<>(request.producerIdFilters());
     var states =
         call.broker().coordinatedDataGroups().stream()
-            .map(
-                number ->
-                    tableIfLeader(call, cluster.dataGroup(number))
-                        .orElseThrow(() -> DataGroup.noLeader(number)))
+            .map(number ->
+                tableIfLeader(call, cluster.dataGroup(number))
+                    .orElseThrow(() -> DataGroup.noLeader(number)))
             .flatMap(table -> table.all().stream())
             .filter(id -> service.canDescribe(cluster, id.name()))
-            .filter(
-                id -> {
-                  call.budget().step();
-                  return matcher.test(id.name());
-                })
+            .filter(id -> {
+              call.budget().step();
+              return matcher.test(id.name());
+            })
             .filter(id -> stateFilters.isEmpty() || stateFilters.contains(stateName(id)))
-            .filter(
-                id ->
-                    producerIdFilters.isEmpty()
-                        || producerIdFilters.contains(id.producer().producerId()))
-            .filter(
-                id ->
-                    request.durationFilter() < 0
-                        || (id.hasOpenTransaction()
-                            && cluster.clock().millis() - id.phaseStartMs()
-                                > request.durationFilter()))
+            .filter(id ->
+                producerIdFilters.isEmpty()
+                    || producerIdFilters.contains(id.producer().producerId()))
+            .filter(id ->
+                request.durationFilter() < 0
+                    || (id.hasOpenTransaction()
+                        && cluster.clock().millis() - id.phaseStartMs() > request.durationFilter()))
             .map(id -> toListing(id, call.budget()))
             .toList();
     return new Response.Ready(
@@ -125,14 +120,13 @@ final class TransactionLists {
                 Collectors.groupingBy(
                     BlockedPartition::topic,
                     Collectors.mapping(BlockedPartition::partition, Collectors.toList())))
-            .forEach(
-                (topic, indexes) ->
-                    state
-                        .topics()
-                        .add(
-                            new DescribeTransactionsResponseData.TopicData()
-                                .setTopic(topic)
-                                .setPartitions(indexes)));
+            .forEach((topic, indexes) ->
+                state
+                    .topics()
+                    .add(
+                        new DescribeTransactionsResponseData.TopicData()
+                            .setTopic(topic)
+                            .setPartitions(indexes)));
       }
     }
     return new Response.Ready(new DescribeTransactionsResponse(response));

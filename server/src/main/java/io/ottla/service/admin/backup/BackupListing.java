@@ -113,27 +113,24 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
             .completeOnTimeout(
                 Optional.of(timeoutError), timeout.toMillis(), TimeUnit.MILLISECONDS);
     if (Uninterruptibles.tryAcquireUninterruptibly(permits, timeout)) {
-      Thread.startVirtualThread(
-          () -> {
-            try {
-              outcome.complete(readEntries(store, stored, outcome::isDone));
-            } catch (RuntimeException e) {
-              outcome.completeExceptionally(e);
-            } finally {
-              permits.release();
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try {
+          outcome.complete(readEntries(store, stored, outcome::isDone));
+        } catch (RuntimeException e) {
+          outcome.completeExceptionally(e);
+        } finally {
+          permits.release();
+        }
+      });
     }
     Optional<String> error = outcome.join();
     Map<String, Entry> entries = new TreeMap<>(stored);
-    statuses.forEach(
-        (cluster, status) -> {
-          String directory = ClusterArchive.of(store, cluster.identity()).directory();
-          Optional<Entry> entry = Optional.ofNullable(entries.get(directory));
+    statuses.forEach((cluster, status) -> {
+      String directory = ClusterArchive.of(store, cluster.identity()).directory();
+      Optional<Entry> entry = Optional.ofNullable(entries.get(directory));
 
-          entries.put(
-              directory, localEntry(cluster, entry, error.isEmpty() && isGone(status, entry)));
-        });
+      entries.put(directory, localEntry(cluster, entry, error.isEmpty() && isGone(status, entry)));
+    });
     return new BackupListing(store.location(), List.copyOf(entries.values()), error);
   }
 
@@ -234,9 +231,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
             .error()
             .or(damage::describe)
             .or(() -> stored.flatMap(Entry::error))
-            .or(
-                () ->
-                    Optional.of("the bucket no longer has its restore points").filter(_ -> isGone));
+            .or(() ->
+                Optional.of("the bucket no longer has its restore points").filter(_ -> isGone));
     return new Entry(
         cluster.name(),
         cluster.identity().backupId(),
@@ -256,12 +252,11 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
 
   private static List<Damage> listDamage(BackupDamage damage, Cluster cluster) {
     return damage.objects().stream()
-        .map(
-            object ->
-                new Damage(
-                    object.key(),
-                    object.reason(),
-                    object.unavailable().map(range -> EventRange.of(range, cluster.view()))))
+        .map(object ->
+            new Damage(
+                object.key(),
+                object.reason(),
+                object.unavailable().map(range -> EventRange.of(range, cluster.view()))))
         .toList();
   }
 }

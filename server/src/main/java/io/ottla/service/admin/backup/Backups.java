@@ -82,10 +82,9 @@ public final class Backups {
     return deployment.onlineClusters().stream()
         .filter(cluster -> cluster.name().equals(name))
         .findAny()
-        .map(
-            cluster ->
-                new BackupDurability(
-                    cluster.backup().status(), cluster.backup().damage(), cluster.clock().wallMs()))
+        .map(cluster ->
+            new BackupDurability(
+                cluster.backup().status(), cluster.backup().damage(), cluster.clock().wallMs()))
         .filter(backup -> backup.status().state() != BackupStatus.State.DISABLED);
   }
 
@@ -222,11 +221,10 @@ public final class Backups {
 
   Bucket requireBucket() {
     return bucket()
-        .orElseThrow(
-            () ->
-                new ServiceException(
-                    ErrorCode.NO_BUCKET,
-                    "the server has no bucket; configure one for continuous backup"));
+        .orElseThrow(() ->
+            new ServiceException(
+                ErrorCode.NO_BUCKET,
+                "the server has no bucket; configure one for continuous backup"));
   }
 
   static ServiceException unavailable(IOException e) {

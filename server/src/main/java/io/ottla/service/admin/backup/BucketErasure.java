@@ -64,10 +64,9 @@ record BucketErasure(Duration delay, Instant now) {
 
   private Optional<String> describeAbandoned(Entry backup, Optional<Instant> restorePoint) {
     return describeAge(restorePoint)
-        .map(
-            age ->
-                "%s. This backup does not expire. If it is no longer needed, run: ottla backup delete %s"
-                    .formatted(age, uniqueName(backup)));
+        .map(age ->
+            "%s. This backup does not expire. If it is no longer needed, run: ottla backup delete %s"
+                .formatted(age, uniqueName(backup)));
   }
 
   private Optional<String> describeAge(Optional<Instant> restorePoint) {

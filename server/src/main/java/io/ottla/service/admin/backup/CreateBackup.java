@@ -48,11 +48,10 @@ public record CreateBackup(Deployment deployment, Backups backups) {
             .in(name)
             .with("take_over", takesOver)
             .with("accept_loss", Optional.of(true).filter(_ -> acceptsLoss));
-    return audit.call(
-        () -> {
-          Cluster cluster = deployment.resolveCluster(Optional.of(name));
-          return acceptsLoss ? acceptLoss(cluster, takesOver) : backUpNow(cluster, takesOver);
-        });
+    return audit.call(() -> {
+      Cluster cluster = deployment.resolveCluster(Optional.of(name));
+      return acceptsLoss ? acceptLoss(cluster, takesOver) : backUpNow(cluster, takesOver);
+    });
   }
 
   private CompletedBackup backUpNow(Cluster cluster, boolean takesOver) {

@@ -40,15 +40,14 @@ public record DeleteBackup(
    */
   public void delete(String name, boolean isForced) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_DELETE, name).with("force", isForced);
-    audit.run(
-        () -> {
-          try (var _ = restores.beginExclusive()) {
-            deployment.confirmClusters(Optional.empty());
-            delete(name, findBackup(name), isForced);
-          } catch (IOException e) {
-            throw Backups.unavailable(e);
-          }
-        });
+    audit.run(() -> {
+      try (var _ = restores.beginExclusive()) {
+        deployment.confirmClusters(Optional.empty());
+        delete(name, findBackup(name), isForced);
+      } catch (IOException e) {
+        throw Backups.unavailable(e);
+      }
+    });
   }
 
   private void delete(String name, ClusterArchive archive, boolean isForced) throws IOException {
@@ -128,14 +127,13 @@ public record DeleteBackup(
    */
   public void retire(String name, String holder) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("holder", holder);
-    audit.run(
-        () -> {
-          try {
-            retire(findBackup(name), holder);
-          } catch (IOException e) {
-            throw Backups.unavailable(e);
-          }
-        });
+    audit.run(() -> {
+      try {
+        retire(findBackup(name), holder);
+      } catch (IOException e) {
+        throw Backups.unavailable(e);
+      }
+    });
   }
 
   private void retire(ClusterArchive archive, String holder) throws IOException {

@@ -88,11 +88,10 @@ final class QueueRestorer {
         .filter(queue -> findCopy(view, queue, copy.source()).isEmpty())
         .filter(queue -> Queues.acceptsNewSource(queue, topic))
         .flatMap(queue -> match(queue, added))
-        .ifPresent(
-            match -> {
-              matches.add(match);
-              addedSources.put(oldSourceId, added);
-            });
+        .ifPresent(match -> {
+          matches.add(match);
+          addedSources.put(oldSourceId, added);
+        });
   }
 
   /**
@@ -135,11 +134,10 @@ final class QueueRestorer {
         .view()
         .queue(current.name())
         .filter(saved -> saved.settings().orderedByKey() == current.settings().orderedByKey())
-        .flatMap(
-            saved ->
-                saved
-                    .source(copy.source().name())
-                    .map(savedSource -> new Match(saved, savedSource, source.id())));
+        .flatMap(saved ->
+            saved
+                .source(copy.source().name())
+                .map(savedSource -> new Match(saved, savedSource, source.id())));
   }
 
   /** Returns the names of the queues whose progress is restored. */

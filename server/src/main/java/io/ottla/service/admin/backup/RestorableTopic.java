@@ -19,12 +19,11 @@ public record RestorableTopic(
   /** Returns the latest such topics of the clusters that a listing covers, newest first. */
   static List<RestorableTopic> list(BackupListing listing, List<Cluster> clusters) {
     return clusters.stream()
-        .flatMap(
-            cluster ->
-                listing.clusters().stream()
-                    .filter(entry -> entry.id().equals(cluster.identity().backupId()))
-                    .flatMap(entry -> entry.oldestRestorePoint().stream())
-                    .flatMap(oldest -> deletedAfter(oldest, cluster)))
+        .flatMap(cluster ->
+            listing.clusters().stream()
+                .filter(entry -> entry.id().equals(cluster.identity().backupId()))
+                .flatMap(entry -> entry.oldestRestorePoint().stream())
+                .flatMap(oldest -> deletedAfter(oldest, cluster)))
         .sorted(Comparator.comparing(RestorableTopic::deletedAt).reversed())
         .toList();
   }
@@ -32,14 +31,13 @@ public record RestorableTopic(
   private static Stream<RestorableTopic> deletedAfter(Instant time, Cluster cluster) {
     ClusterView view = cluster.view();
     return view.topicDeletions().reversed().stream()
-        .map(
-            deletion ->
-                new RestorableTopic(
-                    cluster.name(),
-                    deletion.name(),
-                    deletion.topicId(),
-                    Instant.ofEpochMilli(deletion.deletedAtMs()),
-                    view.topic(deletion.name()).isPresent()))
+        .map(deletion ->
+            new RestorableTopic(
+                cluster.name(),
+                deletion.name(),
+                deletion.topicId(),
+                Instant.ofEpochMilli(deletion.deletedAtMs()),
+                view.topic(deletion.name()).isPresent()))
         .filter(topic -> topic.deletedAt().isAfter(time));
   }
 }

@@ -253,12 +253,11 @@ public final class RestoreBackup {
         };
     SelectedBackup.Operation<Outcome> select =
         backup -> useRestorePoint(backup, selector, request, restore);
-    return audit.call(
-        () -> {
-          Outcome outcome = useBackupOfTopics(selector, request, select);
-          audit.in(outcome.plan().clusterName()).with("topics", outcome.plan().topicNames());
-          return RestoreReport.ofTopics(outcome);
-        });
+    return audit.call(() -> {
+      Outcome outcome = useBackupOfTopics(selector, request, select);
+      audit.in(outcome.plan().clusterName()).with("topics", outcome.plan().topicNames());
+      return RestoreReport.ofTopics(outcome);
+    });
   }
 
   /** Like {@link #useBackup}, but falls back to {@link #selectOwnBackup} if there are several. */
@@ -469,11 +468,10 @@ public final class RestoreBackup {
         .filter(record -> record.id().toString().equals(id))
         .findAny()
         .map(this::statusOf)
-        .orElseThrow(
-            () ->
-                new ServiceException(
-                    ErrorCode.BACKUP_NOT_FOUND,
-                    "none of the latest restores has the id " + ServiceError.abbreviate(id)));
+        .orElseThrow(() ->
+            new ServiceException(
+                ErrorCode.BACKUP_NOT_FOUND,
+                "none of the latest restores has the id " + ServiceError.abbreviate(id)));
   }
 
   private RestoreStatus statusOf(RestoreRecord record) {

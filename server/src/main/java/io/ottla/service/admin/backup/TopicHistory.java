@@ -110,11 +110,9 @@ final class TopicHistory {
   private Optional<List<Long>> currentOffsets(Topic topic) {
     return local
         .filter(cluster -> cluster.view().topic(topic.id()).isPresent())
-        .flatMap(
-            cluster ->
-                ServiceResult.of(
-                        () -> LeaderRetry.call(cluster, () -> EndOffsets.of(cluster, topic)))
-                    .toOptional());
+        .flatMap(cluster ->
+            ServiceResult.of(() -> LeaderRetry.call(cluster, () -> EndOffsets.of(cluster, topic)))
+                .toOptional());
   }
 
   /**

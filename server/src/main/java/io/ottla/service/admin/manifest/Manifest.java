@@ -100,10 +100,8 @@ public record Manifest(
     public ServiceError locate(ServiceError error) {
       return error.atLine(
           fieldLines.keySet().stream()
-              .filter(
-                  field ->
-                      error.isInField(field)
-                          || error.isInField(ManifestFields.canonicalName(field)))
+              .filter(field ->
+                  error.isInField(field) || error.isInField(ManifestFields.canonicalName(field)))
               .mapToInt(fieldLines::get)
               .min()
               .orElse(line));

@@ -219,13 +219,12 @@ public final class Manifests {
     if (!withUrls && !withSecrets) {
       audit.cancel();
     }
-    return audit.call(
-        () -> {
-          ClusterView view =
-              deployment.creator().preview(cluster).orElseGet(() -> currentCluster(cluster).view());
-          audit.in(view.identity().map(ClusterIdentity::name));
-          return export(view, withUrls, withSecrets);
-        });
+    return audit.call(() -> {
+      ClusterView view =
+          deployment.creator().preview(cluster).orElseGet(() -> currentCluster(cluster).view());
+      audit.in(view.identity().map(ClusterIdentity::name));
+      return export(view, withUrls, withSecrets);
+    });
   }
 
   private static Export export(ClusterView view, boolean withUrls, boolean withSecrets) {

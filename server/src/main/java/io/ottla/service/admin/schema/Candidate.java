@@ -60,11 +60,10 @@ final class Candidate {
     if (parsed.format() != SchemaFormat.AVRO) {
       // Version numbers differ between clusters, so a reference counts by its content.
       definition.references().stream()
-          .map(
-              reference ->
-                  reference.name()
-                      + "="
-                      + registry.resolve(reference).orElseThrow().schema().fingerprint())
+          .map(reference ->
+              reference.name()
+                  + "="
+                  + registry.resolve(reference).orElseThrow().schema().fingerprint())
           .sorted()
           .forEach(content::add);
     }

@@ -137,30 +137,28 @@ final class PartitionComparison {
     Map<String, List<SegmentSummary>> byName = new TreeMap<>();
     Map<String, Long> nextOffsets = new HashMap<>();
     Map<String, Integer> closedCounts = new HashMap<>();
-    layouts.forEach(
-        (broker, layout) -> {
-          List<SegmentSummary> segments = layout.segments();
-          for (int i = 0; i < segments.size(); i++) {
-            SegmentSummary segment = segments.get(i);
-            String name = "%020d.%010d".formatted(segment.baseOffset(), segment.compactions());
-            boolean isLast = i == segments.size() - 1;
-            long nextOffset = isLast ? layout.endOffset() : segments.get(i + 1).baseOffset();
-            byName.computeIfAbsent(name, _ -> new ArrayList<>()).add(segment);
-            nextOffsets.merge(name, nextOffset, Math::min);
-            closedCounts.merge(name, isLast ? 0 : 1, Integer::sum);
-          }
-        });
+    layouts.forEach((broker, layout) -> {
+      List<SegmentSummary> segments = layout.segments();
+      for (int i = 0; i < segments.size(); i++) {
+        SegmentSummary segment = segments.get(i);
+        String name = "%020d.%010d".formatted(segment.baseOffset(), segment.compactions());
+        boolean isLast = i == segments.size() - 1;
+        long nextOffset = isLast ? layout.endOffset() : segments.get(i + 1).baseOffset();
+        byName.computeIfAbsent(name, _ -> new ArrayList<>()).add(segment);
+        nextOffsets.merge(name, nextOffset, Math::min);
+        closedCounts.merge(name, isLast ? 0 : 1, Integer::sum);
+      }
+    });
     List<CommonSegment> common = new ArrayList<>();
-    byName.forEach(
-        (name, segments) -> {
-          if (segments.size() == layouts.size()) {
-            SegmentSummary shortest = shortest(segments);
-            boolean isClosed = closedCounts.get(name) == layouts.size();
-            boolean sizesEqual =
-                segments.stream().allMatch(segment -> segment.sizeBytes() == shortest.sizeBytes());
-            common.add(new CommonSegment(shortest, nextOffsets.get(name), sizesEqual || !isClosed));
-          }
-        });
+    byName.forEach((name, segments) -> {
+      if (segments.size() == layouts.size()) {
+        SegmentSummary shortest = shortest(segments);
+        boolean isClosed = closedCounts.get(name) == layouts.size();
+        boolean sizesEqual =
+            segments.stream().allMatch(segment -> segment.sizeBytes() == shortest.sizeBytes());
+        common.add(new CommonSegment(shortest, nextOffsets.get(name), sizesEqual || !isClosed));
+      }
+    });
     return common;
   }
 
@@ -197,9 +195,8 @@ final class PartitionComparison {
     if (isRemote && !digests.values().stream().allMatch(SegmentDigest::describesObject)) {
       return; // offloaded concurrently
     }
-    digests.forEach(
-        (broker, digest) ->
-            digest.corruptRanges().forEach(range -> corruptRanges.add(toDamage(broker, range))));
+    digests.forEach((broker, digest) ->
+        digest.corruptRanges().forEach(range -> corruptRanges.add(toDamage(broker, range))));
     long fromOffset = Math.max(startOffset, segment.shortest.baseOffset());
     comparedOffsets += Math.max(0, Math.min(endOffset, segment.nextOffset) - fromOffset);
     comparedBytes += isRemote ? 0 : segment.shortest.sizeBytes();
@@ -225,9 +222,8 @@ final class PartitionComparison {
    */
   static <T> Collection<Integer> outliers(Map<Integer, T> digests, Function<T, String> sha256) {
     Map<String, List<Integer>> byDigest = new HashMap<>();
-    digests.forEach(
-        (broker, digest) ->
-            byDigest.computeIfAbsent(sha256.apply(digest), _ -> new ArrayList<>()).add(broker));
+    digests.forEach((broker, digest) ->
+        byDigest.computeIfAbsent(sha256.apply(digest), _ -> new ArrayList<>()).add(broker));
     for (List<Integer> matchingBrokers : byDigest.values()) {
       if (2 * matchingBrokers.size() > digests.size()) {
         List<Integer> others = new ArrayList<>(digests.keySet());

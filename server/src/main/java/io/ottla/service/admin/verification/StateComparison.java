@@ -45,11 +45,10 @@ final class StateComparison {
             System.nanoTime() - deadlineNanos < 0
                 && !(result.getNow(CommandResult.DONE) instanceof CommandResult.NotAppended);
     Map<Integer, String> digests = new TreeMap<>();
-    replicas.forEach(
-        (broker, replica) ->
-            replica
-                .flatMap(source -> awaitDigest(source, checkId, shouldWait))
-                .ifPresent(digest -> digests.put(broker, digest)));
+    replicas.forEach((broker, replica) ->
+        replica
+            .flatMap(source -> awaitDigest(source, checkId, shouldWait))
+            .ifPresent(digest -> digests.put(broker, digest)));
     return new GroupCheck(
         group.number(),
         List.copyOf(digests.keySet()),

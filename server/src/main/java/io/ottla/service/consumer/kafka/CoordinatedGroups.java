@@ -134,11 +134,10 @@ public final class CoordinatedGroups {
   /** Returns the group without the member details that the principal may not see. */
   private Group redactMembers(ServingCluster cluster, Group group) {
     SortedMap<String, Member> members = new TreeMap<>(group.members());
-    members.replaceAll(
-        (_, member) ->
-            describeResolver
-                .authorization()
-                .withAuthorizedTopics(cluster.name(), group.name(), member));
+    members.replaceAll((_, member) ->
+        describeResolver
+            .authorization()
+            .withAuthorizedTopics(cluster.name(), group.name(), member));
     return new Group(group.name(), group.header(), members, group.offsets());
   }
 

@@ -261,15 +261,10 @@ public final class GroupOffsets {
       ServingCluster cluster, String group) {
     return GroupCoordinators.dataGroupOf(cluster, group)
         .localLeader()
-        .map(
-            leader ->
-                leader
-                    .transactions()
-                    .openTransactions()
-                    .partitionsWithPendingOffsets(group)
-                    .stream()
-                    .flatMap(partition -> withTopicName(cluster, partition).stream())
-                    .collect(Collectors.toSet()));
+        .map(leader ->
+            leader.transactions().openTransactions().partitionsWithPendingOffsets(group).stream()
+                .flatMap(partition -> withTopicName(cluster, partition).stream())
+                .collect(Collectors.toSet()));
   }
 
   /** Resolves a partition's topic id to its name. Returns empty if the topic no longer exists. */
@@ -393,14 +388,13 @@ public final class GroupOffsets {
     if (commit.followsLogStart()) {
       return bounds
           .of(partition)
-          .map(
-              log ->
-                  CommittedOffset.of(
-                      commit.topic(),
-                      log.startOffset(),
-                      LogBounds.UNKNOWN_EPOCH,
-                      "",
-                      commit.committedAtMs()));
+          .map(log ->
+              CommittedOffset.of(
+                  commit.topic(),
+                  log.startOffset(),
+                  LogBounds.UNKNOWN_EPOCH,
+                  "",
+                  commit.committedAtMs()));
     }
     return Optional.of(
         commit.isDivergent()

@@ -41,9 +41,8 @@ public final class TopicPatterns {
       Caffeine.newBuilder()
           .executor(Runnable::run)
           .maximumWeight(MAX_CACHE_BYTES)
-          .<PatternKey, List<String>>weigher(
-              (key, names) ->
-                  ENTRY_OVERHEAD_BYTES + key.pattern().length() + Long.BYTES * names.size())
+          .<PatternKey, List<String>>weigher((key, names) ->
+              ENTRY_OVERHEAD_BYTES + key.pattern().length() + Long.BYTES * names.size())
           .build();
 
   private record PatternKey(UUID cluster, long appliedIndex, String pattern) {}

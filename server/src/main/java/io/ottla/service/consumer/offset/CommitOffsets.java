@@ -292,12 +292,9 @@ public final class CommitOffsets {
 
   static List<Committed> committedOffsets(GroupReply.Committed reply) {
     return reply.offsets().entrySet().stream()
-        .map(
-            entry ->
-                new Committed(
-                    entry.getValue().topic(),
-                    entry.getKey().partition(),
-                    entry.getValue().offset()))
+        .map(entry ->
+            new Committed(
+                entry.getValue().topic(), entry.getKey().partition(), entry.getValue().offset()))
         .sorted(Comparator.comparing(Committed::topic).thenComparingInt(Committed::partition))
         .toList();
   }

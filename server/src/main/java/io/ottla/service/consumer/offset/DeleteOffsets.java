@@ -36,11 +36,10 @@ public final class DeleteOffsets {
    */
   public void delete(Optional<String> cluster, String group, String topic) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster);
-    audit.run(
-        () -> {
-          TopicResolver.TopicRef found = resolver.topicForGroup(cluster, topic, Optional.of(group));
-          delete(found.cluster(), group, found.topic(), audit);
-        });
+    audit.run(() -> {
+      TopicResolver.TopicRef found = resolver.topicForGroup(cluster, topic, Optional.of(group));
+      delete(found.cluster(), group, found.topic(), audit);
+    });
   }
 
   private void delete(ServingCluster cluster, String group, Topic topic, AuditedOperation audit) {

@@ -105,17 +105,15 @@ public final class DescribeOffsets {
     Set<TopicPartition> partitions = new TreeSet<>(group.offsets().keySet());
     group
         .header()
-        .ifPresent(
-            header ->
-                header
-                    .topics()
-                    .values()
-                    .forEach(
-                        topic -> {
-                          for (int i = 0; i < topic.partitions(); i++) {
-                            partitions.add(new TopicPartition(topic.id(), i));
-                          }
-                        }));
+        .ifPresent(header ->
+            header
+                .topics()
+                .values()
+                .forEach(topic -> {
+                  for (int i = 0; i < topic.partitions(); i++) {
+                    partitions.add(new TopicPartition(topic.id(), i));
+                  }
+                }));
     return partitions;
   }
 
@@ -256,9 +254,8 @@ public final class DescribeOffsets {
   private static Optional<PartitionReader> reader(LeaderOffsets leaders, TopicPartition partition) {
     return leaders
         .leaderReader(partition)
-        .or(
-            () ->
-                TopicsSnapshot.dataGroup(leaders.cluster(), partition)
-                    .flatMap(DataGroup::mostRecentReader));
+        .or(() ->
+            TopicsSnapshot.dataGroup(leaders.cluster(), partition)
+                .flatMap(DataGroup::mostRecentReader));
   }
 }

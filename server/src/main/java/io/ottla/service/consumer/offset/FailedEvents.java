@@ -119,13 +119,12 @@ public final class FailedEvents {
   public CommitResult skip(Optional<String> cluster, String group, EventPosition event) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_RESET, group).in(cluster);
     audit.with("skipped", "%s-%s=%s".formatted(event.topic, event.partition, event.offset));
-    return audit.call(
-        () -> {
-          TopicResolver.TopicRef found =
-              resolver.topicForGroup(cluster, event.topic, Optional.of(group));
-          audit.in(found.cluster().name());
-          return skip(found.cluster(), group, event.partitionIn(found.topic()), event);
-        });
+    return audit.call(() -> {
+      TopicResolver.TopicRef found =
+          resolver.topicForGroup(cluster, event.topic, Optional.of(group));
+      audit.in(found.cluster().name());
+      return skip(found.cluster(), group, event.partitionIn(found.topic()), event);
+    });
   }
 
   private CommitResult skip(

@@ -20,11 +20,10 @@ public final class OffsetAudit {
     audit.with(
         "offsets",
         targets.entrySet().stream()
-            .map(
-                target ->
-                    name(topicOf.apply(target.getValue()), target.getKey())
-                        + "="
-                        + offsetOf.applyAsLong(target.getValue()))
+            .map(target ->
+                name(topicOf.apply(target.getValue()), target.getKey())
+                    + "="
+                    + offsetOf.applyAsLong(target.getValue()))
             .toList());
   }
 

@@ -106,12 +106,9 @@ public final class SeekConsumer {
   private static List<PartitionPosition> positions(
       SortedMap<TopicPartition, OffsetToCommit> targets) {
     return targets.entrySet().stream()
-        .map(
-            entry ->
-                new PartitionPosition(
-                    entry.getValue().topic(),
-                    entry.getKey().partition(),
-                    entry.getValue().offset()))
+        .map(entry ->
+            new PartitionPosition(
+                entry.getValue().topic(), entry.getKey().partition(), entry.getValue().offset()))
         .sorted(
             Comparator.comparing(PartitionPosition::topic)
                 .thenComparingInt(PartitionPosition::partition))

@@ -28,12 +28,11 @@ final class EventCursors implements EventIds {
     SortedMap<TopicPartition, Cursor.CursorPosition> positions =
         new TreeMap<>(endCursor.positions());
     Set<TopicPartition> withEvents = new HashSet<>(partitionOrder);
-    positions.replaceAll(
-        (partition, position) -> {
-          boolean isReported =
-              withEvents.contains(partition) || fetcher.skipped().containsKey(partition);
-          return isReported ? position.withOffset(fetcher.startOffsets().get(partition)) : position;
-        });
+    positions.replaceAll((partition, position) -> {
+      boolean isReported =
+          withEvents.contains(partition) || fetcher.skipped().containsKey(partition);
+      return isReported ? position.withOffset(fetcher.startOffsets().get(partition)) : position;
+    });
     this.cursorEncoder = new CursorEncoder(endCursor.withPositions(positions));
     this.start = cursorEncoder.encode();
     this.partitionOrder = partitionOrder;

@@ -100,13 +100,12 @@ public final class MemberPoll implements AutoCloseable {
       subscription()
           .map(Subscription::topics)
           .orElse(List.of())
-          .forEach(
-              name ->
-                  consumerRef
-                      .cluster()
-                      .view()
-                      .topic(name)
-                      .ifPresent(t -> topicNames.put(t.id(), t.name())));
+          .forEach(name ->
+              consumerRef
+                  .cluster()
+                  .view()
+                  .topic(name)
+                  .ifPresent(t -> topicNames.put(t.id(), t.name())));
     }
   }
 
@@ -351,9 +350,8 @@ public final class MemberPoll implements AutoCloseable {
     runtime.checkClusterDeleted();
     if (mayAllBeDeleted) {
       subscription()
-          .ifPresent(
-              subscribed ->
-                  DeletionChecks.checkAnyTopicExists(consumerRef.cluster(), subscribed.topics()));
+          .ifPresent(subscribed ->
+              DeletionChecks.checkAnyTopicExists(consumerRef.cluster(), subscribed.topics()));
     }
   }
 

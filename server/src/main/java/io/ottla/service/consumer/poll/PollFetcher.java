@@ -102,9 +102,8 @@ final class PollFetcher {
    */
   PollFetcher nextFetcher(ReadLimits limits, Set<TopicPartition> delivered) {
     Map<TopicPartition, Long> offsets = new HashMap<>(positions);
-    offsets.replaceAll(
-        (partition, position) ->
-            delivered.contains(partition) ? position : startOffsets.get(partition));
+    offsets.replaceAll((partition, position) ->
+        delivered.contains(partition) ? position : startOffsets.get(partition));
     PollFetcher fetcher =
         new PollFetcher(cluster, batchReader, offsets, unvalidatedEpochs, limits, scan.next());
     fetcher.confirmedSinceNanos = confirmedSinceNanos;
@@ -173,10 +172,9 @@ final class PollFetcher {
     if (cluster.isMultiNode()) {
       positions
           .keySet()
-          .forEach(
-              partition ->
-                  TopicsSnapshot.dataGroup(cluster, partition)
-                      .ifPresent(group -> group.tryLeaderReader(confirmedSinceNanos)));
+          .forEach(partition ->
+              TopicsSnapshot.dataGroup(cluster, partition)
+                  .ifPresent(group -> group.tryLeaderReader(confirmedSinceNanos)));
     }
   }
 

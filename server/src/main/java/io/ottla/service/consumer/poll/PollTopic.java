@@ -158,11 +158,10 @@ public final class PollTopic {
     Map<TopicPartition, Integer> leaderEpochs = new HashMap<>();
     cursor
         .positions()
-        .forEach(
-            (partition, position) -> {
-              offsets.put(partition, position.nextOffset());
-              leaderEpochs.put(partition, position.leaderEpoch());
-            });
+        .forEach((partition, position) -> {
+          offsets.put(partition, position.nextOffset());
+          leaderEpochs.put(partition, position.leaderEpoch());
+        });
     return newFetcher(source, offsets, leaderEpochs, limits);
   }
 

@@ -145,9 +145,8 @@ public final class TopicTailer implements AutoCloseable {
 
   private List<PartitionRecords> fetchedRecords() {
     return fetcher.runs().entrySet().stream()
-        .map(
-            runs ->
-                new PartitionRecords(source.topic(), runs.getKey().partition(), runs.getValue()))
+        .map(runs ->
+            new PartitionRecords(source.topic(), runs.getKey().partition(), runs.getValue()))
         .toList();
   }
 
@@ -237,13 +236,12 @@ public final class TopicTailer implements AutoCloseable {
     List<Skipped> skipped = new ArrayList<>();
     completed
         .skipped()
-        .forEach(
-            (partition, gap) ->
-                skipped.add(
-                    new Skipped(
-                        new NamedPartition(topic.name(), partition.partition()),
-                        gap.fromOffset(),
-                        gap.toOffset())));
+        .forEach((partition, gap) ->
+            skipped.add(
+                new Skipped(
+                    new NamedPartition(topic.name(), partition.partition()),
+                    gap.fromOffset(),
+                    gap.toOffset())));
     Cursor cursor = cursorAfter(completed);
     List<TopicPartition> partitionOrder =
         records.stream().map(run -> new TopicPartition(topic.id(), run.partition())).toList();
@@ -277,11 +275,9 @@ public final class TopicTailer implements AutoCloseable {
     SortedMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>();
     completed
         .positions()
-        .forEach(
-            (partition, offset) ->
-                positions.put(
-                    partition,
-                    new Cursor.CursorPosition(0, offset, completed.leaderEpoch(partition))));
+        .forEach((partition, offset) ->
+            positions.put(
+                partition, new Cursor.CursorPosition(0, offset, completed.leaderEpoch(partition))));
     return new Cursor(memberId(order), 0, positions, CursorInput.NONE);
   }
 

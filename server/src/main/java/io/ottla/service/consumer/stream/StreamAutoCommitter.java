@@ -159,14 +159,13 @@ final class StreamAutoCommitter {
     }
     Thread.ofVirtual()
         .name("stream-commit")
-        .start(
-            () -> {
-              try {
-                commit(cursor);
-              } finally {
-                commitInFlight.set(false);
-              }
-            });
+        .start(() -> {
+          try {
+            commit(cursor);
+          } finally {
+            commitInFlight.set(false);
+          }
+        });
   }
 
   /** Returns the last cursor sent to the client, if any. */
@@ -214,14 +213,13 @@ final class StreamAutoCommitter {
     positions.putAll(cursor.positions());
     positions
         .entrySet()
-        .removeIf(
-            entry -> {
-              Ownership ownership = membership.assigned().get(entry.getKey());
-              if (ownership == null) {
-                ownership = membership.revoking().get(entry.getKey());
-              }
-              return ownership == null || ownership.epoch() != entry.getValue().epoch();
-            });
+        .removeIf(entry -> {
+          Ownership ownership = membership.assigned().get(entry.getKey());
+          if (ownership == null) {
+            ownership = membership.revoking().get(entry.getKey());
+          }
+          return ownership == null || ownership.epoch() != entry.getValue().epoch();
+        });
     return cursor.withPositions(positions);
   }
 
@@ -233,9 +231,8 @@ final class StreamAutoCommitter {
         new GroupRequest.CommitCursor(
             consumerRef.consumer().group(), consumerRef.memberId(), cursor);
     try {
-      runtime.decide(
-          context ->
-              context.http().commit(request, context.topics(), context.bounds(), context.nowMs()));
+      runtime.decide(context ->
+          context.http().commit(request, context.topics(), context.bounds(), context.nowMs()));
     } catch (ServiceException e) {
       // Either the next commit covers these events, or they are redelivered.
     }

@@ -246,11 +246,10 @@ public final class BatchReader {
       scan.resume(progress.start.topicId());
     }
     try {
-      return DecompressionBusyException.retry(
-          () ->
-              scan == null
-                  ? readThroughCache(reader, progress, isCacheable)
-                  : readFiltered(reader, progress, isCacheable));
+      return DecompressionBusyException.retry(() ->
+          scan == null
+              ? readThroughCache(reader, progress, isCacheable)
+              : readFiltered(reader, progress, isCacheable));
     } catch (DecompressionBusyException e) {
       collector.stop(RecordCollector.toError(e));
       return progress.toResult();

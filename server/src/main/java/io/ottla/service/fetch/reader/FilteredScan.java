@@ -92,11 +92,10 @@ public final class FilteredScan {
         .requiredEqualities()
         .keys()
         .filter(texts -> texts.size() <= IndexQuery.MAX_VALUES)
-        .map(
-            texts ->
-                texts.stream()
-                    .map(text -> ByteBuffer.wrap(text.getBytes(UTF_8)))
-                    .collect(Collectors.toSet()))
+        .map(texts ->
+            texts.stream()
+                .map(text -> ByteBuffer.wrap(text.getBytes(UTF_8)))
+                .collect(Collectors.toSet()))
         .map(values -> new IndexQuery(Field.KEY, values, /* includesFramed= */ true));
   }
 

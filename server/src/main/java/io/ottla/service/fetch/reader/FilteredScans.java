@@ -69,14 +69,13 @@ public final class FilteredScans {
       throws IOException {
     scan.resume(topicId);
     try {
-      return DecompressionBusyException.retry(
-          () -> {
-            try (var _ = logReadPermits.acquire()) {
-              return read.run();
-            } finally {
-              scan.throttle().release();
-            }
-          });
+      return DecompressionBusyException.retry(() -> {
+        try (var _ = logReadPermits.acquire()) {
+          return read.run();
+        } finally {
+          scan.throttle().release();
+        }
+      });
     } finally {
       scan.pause();
     }
@@ -107,11 +106,10 @@ public final class FilteredScans {
   void delayEmptyPass() {
     long nowNanos = System.nanoTime();
     long dueNanos =
-        nextEmptyPassNanos.getAndUpdate(
-            next ->
-                nowNanos
-                    + Math.clamp(next - nowNanos, 0, MAX_EMPTY_PASS_DELAY_NANOS)
-                    + EMPTY_PASS_INTERVAL_NANOS);
+        nextEmptyPassNanos.getAndUpdate(next ->
+            nowNanos
+                + Math.clamp(next - nowNanos, 0, MAX_EMPTY_PASS_DELAY_NANOS)
+                + EMPTY_PASS_INTERVAL_NANOS);
     LockSupport.parkNanos(dueNanos - nowNanos);
   }
 }

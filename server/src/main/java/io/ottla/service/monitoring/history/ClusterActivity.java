@@ -50,12 +50,11 @@ public final class ClusterActivity {
       Map<String, GroupSample> groups,
       Optional<ClusterActivity> previous) {
     List<UUID> activeTopics = new ArrayList<>();
-    topics.forEach(
-        (topic, traffic) -> {
-          if (!traffic.equals(TrafficSample.ZERO)) {
-            activeTopics.add(topic);
-          }
-        });
+    topics.forEach((topic, traffic) -> {
+      if (!traffic.equals(TrafficSample.ZERO)) {
+        activeTopics.add(topic);
+      }
+    });
     activeTopics.sort(null);
     return new ClusterActivity(
         total,
@@ -116,12 +115,11 @@ public final class ClusterActivity {
       return Optional.empty();
     }
     List<TrafficSample> selected = new ArrayList<>();
-    topics.forEach(
-        (topic, row) -> {
-          if (topicFilter.test(topic)) {
-            selected.add(fromRow(row));
-          }
-        });
+    topics.forEach((topic, row) -> {
+      if (topicFilter.test(topic)) {
+        selected.add(fromRow(row));
+      }
+    });
     return Optional.of(selected.stream().reduce(TrafficSample.ZERO, TrafficSample::plus));
   }
 

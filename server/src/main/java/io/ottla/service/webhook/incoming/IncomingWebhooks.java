@@ -161,26 +161,23 @@ public final class IncomingWebhooks {
   public WebhookRef create(
       Optional<String> clusterName, String name, IncomingWebhookUpdate update) {
     var audit = AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_CREATE, name).in(clusterName);
-    return audit.call(
-        () -> {
-          Optional<String> resolvedName = Optional.of(resolver.cluster(clusterName).name());
-          ServingCluster cluster =
-              resolver.topic(resolvedName, update.topic().orElseThrow()).cluster();
-          audit.in(cluster.name());
-          resolver.requireSameTopics(clusterName, cluster, update.topic().stream());
-          while (true) {
-            ClusterView view = cluster.view();
-            if (view.incomingWebhook(name).isPresent()) {
-              throw new ServiceException(
-                  ErrorCode.INCOMING_WEBHOOK_EXISTS,
-                  "incoming webhook " + name + " already exists");
-            }
-            IncomingWebhook webhook = preview(view, name, update);
-            if (tryStore(cluster, view, webhook, audit)) {
-              return new WebhookRef(cluster, webhook);
-            }
-          }
-        });
+    return audit.call(() -> {
+      Optional<String> resolvedName = Optional.of(resolver.cluster(clusterName).name());
+      ServingCluster cluster = resolver.topic(resolvedName, update.topic().orElseThrow()).cluster();
+      audit.in(cluster.name());
+      resolver.requireSameTopics(clusterName, cluster, update.topic().stream());
+      while (true) {
+        ClusterView view = cluster.view();
+        if (view.incomingWebhook(name).isPresent()) {
+          throw new ServiceException(
+              ErrorCode.INCOMING_WEBHOOK_EXISTS, "incoming webhook " + name + " already exists");
+        }
+        IncomingWebhook webhook = preview(view, name, update);
+        if (tryStore(cluster, view, webhook, audit)) {
+          return new WebhookRef(cluster, webhook);
+        }
+      }
+    });
   }
 
   /**
@@ -195,31 +192,29 @@ public final class IncomingWebhooks {
       IncomingWebhookUpdate update) {
     var audit =
         AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_ALTER, name).in(cluster.name());
-    return audit.call(
-        () -> {
-          while (true) {
-            ClusterView view = cluster.view();
-            String topic = view.incomingWebhook(name).orElseThrow(() -> notFound(name)).topic();
-            var added = update.topic().filter(other -> !other.equals(topic)).stream();
-            resolver.requireSameTopics(clusterName, cluster, added);
-            IncomingWebhook webhook = preview(view, name, update);
-            if (tryStore(cluster, view, webhook, audit)) {
-              return new WebhookRef(cluster, webhook);
-            }
-          }
-        });
+    return audit.call(() -> {
+      while (true) {
+        ClusterView view = cluster.view();
+        String topic = view.incomingWebhook(name).orElseThrow(() -> notFound(name)).topic();
+        var added = update.topic().filter(other -> !other.equals(topic)).stream();
+        resolver.requireSameTopics(clusterName, cluster, added);
+        IncomingWebhook webhook = preview(view, name, update);
+        if (tryStore(cluster, view, webhook, audit)) {
+          return new WebhookRef(cluster, webhook);
+        }
+      }
+    });
   }
 
   /** Deletes a webhook if it exists. Its topic is not affected. */
   public void delete(ServingCluster cluster, String name) {
     var audit =
         AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_DELETE, name).in(cluster.name());
-    audit.run(
-        () -> {
-          while (!compareAndSet(cluster, cluster.view(), name, Optional.empty())) {
-            // The webhook was changed concurrently.
-          }
-        });
+    audit.run(() -> {
+      while (!compareAndSet(cluster, cluster.view(), name, Optional.empty())) {
+        // The webhook was changed concurrently.
+      }
+    });
   }
 
   /**

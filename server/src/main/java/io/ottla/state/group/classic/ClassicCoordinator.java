@@ -207,9 +207,8 @@ public final class ClassicCoordinator {
     List<GroupRecord> records = new ArrayList<>();
     request
         .offsets()
-        .forEach(
-            (partition, offset) ->
-                records.add(new GroupRecord.OffsetSet(request.group(), partition, offset)));
+        .forEach((partition, offset) ->
+            records.add(new GroupRecord.OffsetSet(request.group(), partition, offset)));
     return records;
   }
 
@@ -233,17 +232,15 @@ public final class ClassicCoordinator {
     Set<String> subscribed = subscribedTopics(draft.group(), group);
     List<TopicPartition> retained = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> deleted = new TreeMap<>();
-    partitions.forEach(
-        (partition, topic) -> {
-          if (subscribed.contains(topic)) {
-            retained.add(partition);
-          } else if (draft.group().offsets().containsKey(partition)) {
-            deleted.put(partition, draft.group().offsets().get(partition));
-          }
-        });
-    deleted.forEach(
-        (partition, offset) ->
-            draft.add(new GroupRecord.OffsetRemoved(name, partition, offset.topic())));
+    partitions.forEach((partition, topic) -> {
+      if (subscribed.contains(topic)) {
+        retained.add(partition);
+      } else if (draft.group().offsets().containsKey(partition)) {
+        deleted.put(partition, draft.group().offsets().get(partition));
+      }
+    });
+    deleted.forEach((partition, offset) ->
+        draft.add(new GroupRecord.OffsetRemoved(name, partition, offset.topic())));
     GroupExpiration.removeUnusedTopics(draft, partitions.values());
     long sequence = groups.stage(draft);
     return new Decision<>(
@@ -305,9 +302,8 @@ public final class ClassicCoordinator {
     SortedMap<String, ClassicDescription> descriptions = new TreeMap<>();
     groups.groups().stream()
         .filter(ClassicRecords::isClassic)
-        .forEach(
-            group ->
-                descriptions.put(group.name(), ClassicDescription.of(loadGroup(group, nowMs))));
+        .forEach(group ->
+            descriptions.put(group.name(), ClassicDescription.of(loadGroup(group, nowMs))));
     loadedGroups.forEach((name, group) -> descriptions.put(name, ClassicDescription.of(group)));
     return immediate(descriptions);
   }

@@ -52,15 +52,14 @@ public record ClassicDescription(
         group.protocolType(),
         protocol,
         group.members().stream()
-            .map(
-                member ->
-                    new DescribedMember(
-                        member.id(),
-                        member.instanceId(),
-                        member.client().clientId(),
-                        member.client().host(),
-                        member.metadata(protocol),
-                        member.assignment().bytes()))
+            .map(member ->
+                new DescribedMember(
+                    member.id(),
+                    member.instanceId(),
+                    member.client().clientId(),
+                    member.client().host(),
+                    member.metadata(protocol),
+                    member.assignment().bytes()))
             .toList());
   }
 }

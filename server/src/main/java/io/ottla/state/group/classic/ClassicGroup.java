@@ -209,11 +209,10 @@ final class ClassicGroup {
   Optional<KafkaGroupError> validateMember(RequestingMember requester, int requestGeneration) {
     return members
         .validateMember(requester)
-        .or(
-            () ->
-                requestGeneration == generation
-                    ? Optional.empty()
-                    : Optional.of(KafkaGroupError.ILLEGAL_GENERATION));
+        .or(() ->
+            requestGeneration == generation
+                ? Optional.empty()
+                : Optional.of(KafkaGroupError.ILLEGAL_GENERATION));
   }
 
   /**
@@ -316,11 +315,10 @@ final class ClassicGroup {
   private Optional<KafkaGroupError> validateTicket(Ticket ticket) {
     return members
         .validateMember(ticket.member())
-        .or(
-            () ->
-                members.get(ticket.member().memberId()).isCurrentTicket(ticket)
-                    ? Optional.empty()
-                    : Optional.of(KafkaGroupError.REBALANCING));
+        .or(() ->
+            members.get(ticket.member().memberId()).isCurrentTicket(ticket)
+                ? Optional.empty()
+                : Optional.of(KafkaGroupError.REBALANCING));
   }
 
   private void prepareRebalance(long nowMs) {

@@ -111,10 +111,9 @@ final class ClassicMembers {
     List<ClassicMember> others =
         byId.values().stream()
             .filter(member -> !member.id().equals(request.member().memberId()))
-            .filter(
-                member ->
-                    member.instanceId().isEmpty()
-                        || !member.instanceId().equals(request.member().instanceId()))
+            .filter(member ->
+                member.instanceId().isEmpty()
+                    || !member.instanceId().equals(request.member().instanceId()))
             .toList();
     return !request.protocolType().isEmpty()
         && request.protocols().size() <= ClassicLimits.MAX_PROTOCOLS
@@ -152,9 +151,8 @@ final class ClassicMembers {
   /** Returns the member list for the leader's JoinGroup response. */
   List<MemberMetadata> memberMetadata(String protocol) {
     return byId.values().stream()
-        .map(
-            member ->
-                new MemberMetadata(member.id(), member.instanceId(), member.metadata(protocol)))
+        .map(member ->
+            new MemberMetadata(member.id(), member.instanceId(), member.metadata(protocol)))
         .toList();
   }
 

@@ -131,10 +131,9 @@ final class ClassicRecords {
         .distinct()
         .map(topics::findByName)
         .flatMap(Optional::stream)
-        .forEach(
-            layout ->
-                groupTopics.merge(
-                    layout.id(), toGroupTopic(stored, layout, nowMs), ClassicRecords::mergeTopic));
+        .forEach(layout ->
+            groupTopics.merge(
+                layout.id(), toGroupTopic(stored, layout, nowMs), ClassicRecords::mergeTopic));
     return groupTopics;
   }
 
@@ -184,11 +183,10 @@ final class ClassicRecords {
           .findByName(partition.topic())
           .filter(layout -> partition.partition() >= 0)
           .filter(layout -> partition.partition() < layout.partitions())
-          .ifPresent(
-              layout ->
-                  owned.put(
-                      new TopicPartition(layout.id(), partition.partition()),
-                      new Ownership(layout.name(), group.generation(), false)));
+          .ifPresent(layout ->
+              owned.put(
+                  new TopicPartition(layout.id(), partition.partition()),
+                  new Ownership(layout.name(), group.generation(), false)));
     }
     Member complete =
         new Member(
@@ -267,9 +265,8 @@ final class ClassicRecords {
     List<NamedTopicPartition> partitions = new ArrayList<>();
     stored
         .owned()
-        .forEach(
-            (partition, ownership) ->
-                partitions.add(new NamedTopicPartition(ownership.topic(), partition.partition())));
+        .forEach((partition, ownership) ->
+            partitions.add(new NamedTopicPartition(ownership.topic(), partition.partition())));
     member.assign(new Assignment(decodeBase64(metadata, "assignment"), partitions));
     return member;
   }

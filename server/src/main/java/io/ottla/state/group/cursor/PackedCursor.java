@@ -54,12 +54,11 @@ final class PackedCursor {
     Map<UUID, List<CursorPosition>> positions = new LinkedHashMap<>();
     cursor
         .positions()
-        .forEach(
-            (partition, position) -> {
-              UUID topic = partition.topicId();
-              partitions.computeIfAbsent(topic, _ -> new BitSet()).set(partition.partition());
-              positions.computeIfAbsent(topic, _ -> new ArrayList<>()).add(position);
-            });
+        .forEach((partition, position) -> {
+          UUID topic = partition.topicId();
+          partitions.computeIfAbsent(topic, _ -> new BitSet()).set(partition.partition());
+          positions.computeIfAbsent(topic, _ -> new ArrayList<>()).add(position);
+        });
     boolean hasLeaderEpochs = cursor.positions().size() <= MAX_PARTITIONS_WITH_LEADER_EPOCHS;
     byte[] header =
         CursorFormat.encodeHeader(
@@ -81,13 +80,12 @@ final class PackedCursor {
           2 * Long.BYTES + CursorFormat.MAX_VARLONG_BYTES + bitmap.length() / Byte.SIZE + 1;
     }
     ByteBuffer out = ByteBuffer.allocate(sizeBytes).put(header);
-    partitions.forEach(
-        (topic, bitmap) -> {
-          out.putLong(topic.getMostSignificantBits()).putLong(topic.getLeastSignificantBits());
-          byte[] bits = bitmap.toByteArray();
-          CursorFormat.putVarlong(out, bits.length);
-          out.put(bits);
-        });
+    partitions.forEach((topic, bitmap) -> {
+      out.putLong(topic.getMostSignificantBits()).putLong(topic.getLeastSignificantBits());
+      byte[] bits = bitmap.toByteArray();
+      CursorFormat.putVarlong(out, bits.length);
+      out.put(bits);
+    });
     return CursorFormat.checksumAndEncode(out.put(packedPositions));
   }
 

@@ -51,13 +51,12 @@ public final class GroupExpiration {
       List<GroupRecord> tombstones = new ArrayList<>();
       group
           .offsets()
-          .forEach(
-              (partition, offset) -> {
-                if (topics.findById(partition.topicId()).isEmpty()) {
-                  tombstones.add(
-                      new GroupRecord.OffsetRemoved(group.name(), partition, offset.topic()));
-                }
-              });
+          .forEach((partition, offset) -> {
+            if (topics.findById(partition.topicId()).isEmpty()) {
+              tombstones.add(
+                  new GroupRecord.OffsetRemoved(group.name(), partition, offset.topic()));
+            }
+          });
       draft.addAll(tombstones);
     }
     expireLeftTopics(draft, nowMs, underPressure, ageMs);

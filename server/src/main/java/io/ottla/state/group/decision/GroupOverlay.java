@@ -118,26 +118,22 @@ public final class GroupOverlay implements GroupView {
   public void markApplied(long appliedSequence) {
     pendingGroups
         .values()
-        .removeIf(
-            pending -> {
-              pending.records().headMap(appliedSequence, true).clear();
-              boolean isApplied = pending.sequence() <= appliedSequence;
-              if (isApplied) {
-                memoryLimit.release(
-                    pending.group().name(), GroupMemoryLimit.Purpose.PENDING_RECORDS);
-              }
-              return isApplied;
-            });
+        .removeIf(pending -> {
+          pending.records().headMap(appliedSequence, true).clear();
+          boolean isApplied = pending.sequence() <= appliedSequence;
+          if (isApplied) {
+            memoryLimit.release(pending.group().name(), GroupMemoryLimit.Purpose.PENDING_RECORDS);
+          }
+          return isApplied;
+        });
   }
 
   /** Discards all pending decisions and releases the heap reserved for them. */
   public void discardPending() {
     pendingGroups
         .values()
-        .forEach(
-            pending ->
-                memoryLimit.release(
-                    pending.group().name(), GroupMemoryLimit.Purpose.PENDING_RECORDS));
+        .forEach(pending ->
+            memoryLimit.release(pending.group().name(), GroupMemoryLimit.Purpose.PENDING_RECORDS));
     pendingGroups.clear();
   }
 }

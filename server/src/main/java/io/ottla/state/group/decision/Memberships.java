@@ -38,12 +38,11 @@ public final class Memberships {
    */
   public static boolean ownsReplacedPartition(Member member, ExistingTopics topics) {
     return member.owned().entrySet().stream()
-        .anyMatch(
-            owned ->
-                topics
-                    .findByName(owned.getValue().topic())
-                    .filter(topic -> !topic.id().equals(owned.getKey().topicId()))
-                    .isPresent());
+        .anyMatch(owned ->
+            topics
+                .findByName(owned.getValue().topic())
+                .filter(topic -> !topic.id().equals(owned.getKey().topicId()))
+                .isPresent());
   }
 
   /**
@@ -63,13 +62,10 @@ public final class Memberships {
           .filter(topic -> old.partition() < topic.partitions())
           .map(topic -> new TopicPartition(topic.id(), old.partition()))
           .filter(replacement -> draft.group().offset(replacement).isEmpty())
-          .ifPresent(
-              replacement ->
-                  records.add(
-                      new GroupRecord.OffsetSet(
-                          draft.group().name(),
-                          replacement,
-                          CommittedOffset.atLogStart(name, nowMs))));
+          .ifPresent(replacement ->
+              records.add(
+                  new GroupRecord.OffsetSet(
+                      draft.group().name(), replacement, CommittedOffset.atLogStart(name, nowMs))));
     }
     draft.addAll(records);
   }
@@ -142,10 +138,8 @@ public final class Memberships {
         .forEach(id -> records.add(new GroupRecord.MemberRemoved(group.name(), id)));
     group
         .offsets()
-        .forEach(
-            (partition, offset) ->
-                records.add(
-                    new GroupRecord.OffsetRemoved(group.name(), partition, offset.topic())));
+        .forEach((partition, offset) ->
+            records.add(new GroupRecord.OffsetRemoved(group.name(), partition, offset.topic())));
     records.add(new GroupRecord.GroupRemoved(group.name()));
     draft.addAll(records);
   }

@@ -314,15 +314,14 @@ public final class GroupRecordJson {
     ArrayNode assignment = node.putArray("assignment");
     member
         .owned()
-        .forEach(
-            (partition, ownership) ->
-                assignment
-                    .addObject()
-                    .put("topic", ownership.topic())
-                    .put("topic_id", partition.topicId().toString())
-                    .put("partition", partition.partition())
-                    .put("epoch", ownership.epoch())
-                    .put("revoking", ownership.revoking()));
+        .forEach((partition, ownership) ->
+            assignment
+                .addObject()
+                .put("topic", ownership.topic())
+                .put("topic_id", partition.topicId().toString())
+                .put("partition", partition.partition())
+                .put("epoch", ownership.epoch())
+                .put("revoking", ownership.revoking()));
     return putUnknownFields(node.put("metadata", member.metadata()), member.unknownFields());
   }
 

@@ -141,11 +141,10 @@ public final class GroupTable implements GroupView {
    */
   public long unknownHeapBytes() {
     return unknownRecords.entrySet().stream()
-        .mapToLong(
-            record ->
-                2L * HeapLimit.MAP_ENTRY_BYTES
-                    + record.getKey().remaining()
-                    + record.getValue().remaining())
+        .mapToLong(record ->
+            2L * HeapLimit.MAP_ENTRY_BYTES
+                + record.getKey().remaining()
+                + record.getValue().remaining())
         .sum();
   }
 
@@ -235,9 +234,8 @@ public final class GroupTable implements GroupView {
           .forEach(records::add);
       group
           .offsets()
-          .forEach(
-              (partition, offset) ->
-                  records.add(new GroupRecord.OffsetSet(group.name(), partition, offset)));
+          .forEach((partition, offset) ->
+              records.add(new GroupRecord.OffsetSet(group.name(), partition, offset)));
       return records;
     }
 

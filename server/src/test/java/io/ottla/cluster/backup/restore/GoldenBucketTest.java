@@ -76,10 +76,9 @@ class GoldenBucketTest {
     Map<String, ByteBuffer> before = contentsOf(store);
 
     ServiceError error =
-        errorOf(
-            () ->
-                BackupVerifier.verify(
-                    store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
+        errorOf(() ->
+            BackupVerifier.verify(
+                store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
 
     assertThat(error.code()).isEqualTo(ErrorCode.RESTORE_FAILED);
     assertThat(error.detail()).startsWith("backup object").contains("written by an older build");
@@ -93,10 +92,9 @@ class GoldenBucketTest {
 
     try (var store = new DirectoryStore(file)) {
       assertThat(
-              errorOf(
-                      () ->
-                          SelectedBackup.use(
-                              store, Optional.empty(), Optional.empty(), selected -> selected))
+              errorOf(() ->
+                      SelectedBackup.use(
+                          store, Optional.empty(), Optional.empty(), selected -> selected))
                   .detail())
           .contains("backup.tar");
     }

@@ -42,10 +42,9 @@ class InterruptedRestoreTest {
     }
 
     assertThatNoException()
-        .isThrownBy(
-            () ->
-                BackupVerifier.verify(
-                    store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
+        .isThrownBy(() ->
+            BackupVerifier.verify(
+                store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
   }
 
   @Test

@@ -444,10 +444,9 @@ class SelectedBackupTest {
     copy(backup.store, target, NEWEST);
 
     assertThat(target.requests())
-        .filteredOn(
-            request ->
-                request.operation() == Operation.CREATE
-                    && request.key().startsWith(backup.archive.directory()))
+        .filteredOn(request ->
+            request.operation() == Operation.CREATE
+                && request.key().startsWith(backup.archive.directory()))
         .doesNotHaveDuplicates();
     assertThat(endOffsets(target, at(2))).containsOnly(2L);
     assertThat(verify(target, NEWEST).restorePoint()).isEqualTo(3);

@@ -76,12 +76,11 @@ class BallastTest {
   void deletesPartialBallastAfterFailedWrite() {
     AtomicInteger writes = new AtomicInteger();
     FaultInjectingDisk disk = new FaultInjectingDisk();
-    disk.setFault(
-        (operation, _) -> {
-          if (operation == Operation.WRITE && writes.incrementAndGet() == 2) {
-            throw new IOException("No space left on device");
-          }
-        });
+    disk.setFault((operation, _) -> {
+      if (operation == Operation.WRITE && writes.incrementAndGet() == 2) {
+        throw new IOException("No space left on device");
+      }
+    });
     Ballast ballast = new Ballast(disk, brokerDirectory);
 
     for (int i = 0; i < CHECKS_BEFORE_ALLOCATION; i++) {

@@ -167,16 +167,13 @@ class LeaderClientTest {
       readers.add(Thread.startVirtualThread(new FutureTask<>(read)));
     }
     await()
-        .until(
-            () ->
-                hostileReads.get() >= 5
-                    && readers.stream()
-                        .allMatch(reader -> reader.getState() != Thread.State.RUNNABLE));
+        .until(() ->
+            hostileReads.get() >= 5
+                && readers.stream().allMatch(reader -> reader.getState() != Thread.State.RUNNABLE));
 
     assertThat(hostileReads).hasValue(5);
-    assertThatThrownBy(
-            () ->
-                new Claimant("other", 67).call(() -> client.read(new LeaderQuery.HasPartitions())))
+    assertThatThrownBy(() ->
+            new Claimant("other", 67).call(() -> client.read(new LeaderQuery.HasPartitions())))
         .hasMessageContaining("the read reached the leader");
 
     leaderResponds.complete(true);

@@ -82,10 +82,8 @@ class NodesTest {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Nodes>> starting =
           joinList.stream()
-              .map(
-                  address ->
-                      executor.submit(
-                          () -> open(dataDirectory(address), address, joinList, settings)))
+              .map(address ->
+                  executor.submit(() -> open(dataDirectory(address), address, joinList, settings)))
               .toList();
       for (Future<Nodes> future : starting) {
         nodes.add(future.get());
@@ -201,11 +199,10 @@ class NodesTest {
       Future<Nodes> starting = executor.submit(() -> open(dataDirectory("new"), address, joinList));
       Awaitility.await()
           .ignoreExceptions() // until the new node is seen and a controller is elected
-          .until(
-              () -> {
-                nodes.get(0).controllerClient().replaceNode(2, Optional.empty());
-                return true;
-              });
+          .until(() -> {
+            nodes.get(0).controllerClient().replaceNode(2, Optional.empty());
+            return true;
+          });
 
       nodes.set(1, starting.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
     }
@@ -272,12 +269,8 @@ class NodesTest {
     ClusterIdentity identity = cluster(name);
     Awaitility.await()
         .ignoreExceptions() // until a controller is elected
-        .untilAsserted(
-            () ->
-                nodes
-                    .get(index)
-                    .controllerClient()
-                    .create(identity, 0, List.of(1), Optional.empty()));
+        .untilAsserted(() ->
+            nodes.get(index).controllerClient().create(identity, 0, List.of(1), Optional.empty()));
     return identity.clusterId();
   }
 

@@ -61,11 +61,10 @@ class SingleNodeMigrationTest {
     expected.keySet().forEach(broker -> locations.put(broker, new ArrayList<>()));
     for (MigratingNode node : nodes.values()) {
       node.openableBrokers(expected.keySet())
-          .forEach(
-              (broker, content) -> {
-                locations.get(broker).add(node.address());
-                assertThat(content).as("%s: %s", context, broker).isEqualTo(expected.get(broker));
-              });
+          .forEach((broker, content) -> {
+            locations.get(broker).add(node.address());
+            assertThat(content).as("%s: %s", context, broker).isEqualTo(expected.get(broker));
+          });
     }
     assertThat(locations)
         .as(context)

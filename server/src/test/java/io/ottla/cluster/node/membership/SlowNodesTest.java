@@ -167,13 +167,12 @@ class SlowNodesTest {
   private ServiceError callPeer(BrokerControl control) {
     Nodes peer = nodes.getLast();
     peer.remoteBrokers().registerHandlers(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
-    return errorOf(
-        () ->
-            nodes
-                .getFirst()
-                .remoteBrokers()
-                .startOrStop(
-                    peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP));
+    return errorOf(() ->
+        nodes
+            .getFirst()
+            .remoteBrokers()
+            .startOrStop(
+                peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP));
   }
 
   @Test

@@ -110,11 +110,10 @@ class VoterMoveTest {
     nodes
         .get(others.getFirst())
         .quorum()
-        .setCanServe(
-            () -> {
-              reports.incrementAndGet();
-              return false;
-            });
+        .setCanServe(() -> {
+          reports.incrementAndGet();
+          return false;
+        });
     eventually(() -> reports.get() > 10); // Both peers have received one of these reports.
 
     drainUntil(Step.COPY);

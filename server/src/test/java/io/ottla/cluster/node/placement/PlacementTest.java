@@ -57,9 +57,8 @@ class PlacementTest {
     bootstrap(6);
     for (int id = 4; id < TestScale.of(30, 100); id++) {
       long[] sizes = random.longs(6, 0, 10L << 30).toArray();
-      brokers.replaceAll(
-          (name, _) ->
-              new ObservedBroker(Health.IN_SYNC, sizes[ClusterLayout.cellOf(name.broker())]));
+      brokers.replaceAll((name, _) ->
+          new ObservedBroker(Health.IN_SYNC, sizes[ClusterLayout.cellOf(name.broker())]));
       putNode(id, Liveness.UP, "z" + random.nextInt(4), DISK_BYTES);
       if (nodes.size() > 9 || random.nextBoolean()) {
         int drainedNode = List.copyOf(nodes.keySet()).get(random.nextInt(nodes.size()));
@@ -152,11 +151,10 @@ class PlacementTest {
     apply(new TopologyCommand.BeginSplit(CLUSTER, 3, 6));
     long splitId = index;
     IntStream.rangeClosed(4, 6)
-        .forEach(
-            id ->
-                brokers.put(
-                    new BrokerName(CLUSTER, id),
-                    new ObservedBroker(id == 4 ? Health.IN_SYNC : Health.UNAVAILABLE, 0)));
+        .forEach(id ->
+            brokers.put(
+                new BrokerName(CLUSTER, id),
+                new ObservedBroker(id == 4 ? Health.IN_SYNC : Health.UNAVAILABLE, 0)));
     apply(new TopologyCommand.MarkBootstrapped(splitId, List.of(4, 5)));
     assertThat(placement().nextCommand()).isEmpty();
     assertThat(dueAtMinute(0)).isEmpty();
@@ -536,9 +534,8 @@ class PlacementTest {
     topology = topology.apply(command, ++index);
     brokers
         .keySet()
-        .forEach(
-            name ->
-                assertThat(topology.cellAssignments(name).stream().map(BrokerAssignment::node))
-                    .doesNotHaveDuplicates());
+        .forEach(name ->
+            assertThat(topology.cellAssignments(name).stream().map(BrokerAssignment::node))
+                .doesNotHaveDuplicates());
   }
 }

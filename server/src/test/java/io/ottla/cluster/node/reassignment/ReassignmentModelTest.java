@@ -344,9 +344,8 @@ class ReassignmentModelTest {
         case 1 ->
             log.getLast()
                 .reassignmentOf(BROKER)
-                .ifPresent(
-                    reassignment ->
-                        apply(new TopologyCommand.CancelReassignment(reassignment.id())));
+                .ifPresent(reassignment ->
+                    apply(new TopologyCommand.CancelReassignment(reassignment.id())));
         case 2, 3, 4 -> {
           if (!delayedCommands.isEmpty()) {
             apply(delayedCommands.remove(random.nextInt(delayedCommands.size())));

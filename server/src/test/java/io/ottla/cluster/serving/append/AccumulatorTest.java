@@ -211,13 +211,12 @@ class AccumulatorTest {
     assertThat(next.commands().stream().limit(3))
         .containsExactlyElementsOf(
             batches.stream()
-                .map(
-                    batch ->
-                        new DataCommand.Append(
-                            TOPIC,
-                            0,
-                            batch,
-                            Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))))
+                .map(batch ->
+                    new DataCommand.Append(
+                        TOPIC,
+                        0,
+                        batch,
+                        Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))))
                 .toList());
     next.succeed();
     assertThat(pending.getLast().await()).isEqualTo(new Appended(3));
@@ -236,15 +235,13 @@ class AccumulatorTest {
       PendingAppend large = accumulator.prepare(incompressible(0, 20_000 + i));
       Thread thread =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      accumulator.enqueueBlocking(
-                          List.of(large), System.nanoTime() + TIMEOUT_NANOS);
-                    } catch (InterruptedException e) {
-                      throw new AssertionError(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  accumulator.enqueueBlocking(List.of(large), System.nanoTime() + TIMEOUT_NANOS);
+                } catch (InterruptedException e) {
+                  throw new AssertionError(e);
+                }
+              });
       threads.add(thread);
       Awaitility.await()
           .until(() -> !thread.isAlive() || thread.getState() == Thread.State.TIMED_WAITING);

@@ -145,29 +145,27 @@ class ProposalFailureTest {
     AtomicBoolean stopped = new AtomicBoolean();
     Thread completer =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  while (!stopped.get()) {
-                    try {
-                      ScriptedGroup.Submission next = group.poll(1);
-                      if (next != null) {
-                        next.succeed();
-                      }
-                    } catch (InterruptedException e) {
-                      throw new AssertionError(e);
-                    }
+            .start(() -> {
+              while (!stopped.get()) {
+                try {
+                  ScriptedGroup.Submission next = group.poll(1);
+                  if (next != null) {
+                    next.succeed();
                   }
-                });
+                } catch (InterruptedException e) {
+                  throw new AssertionError(e);
+                }
+              }
+            });
     List<Thread> callers = new ArrayList<>();
     for (int i = 0; i < 16; i++) {
       callers.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    for (int n = 0; n < 1_000; n++) {
-                      accumulator.append(appendOf(List.of(event()), 500_000)).await();
-                    }
-                  }));
+              .start(() -> {
+                for (int n = 0; n < 1_000; n++) {
+                  accumulator.append(appendOf(List.of(event()), 500_000)).await();
+                }
+              }));
     }
     for (Thread caller : callers) {
       caller.join();

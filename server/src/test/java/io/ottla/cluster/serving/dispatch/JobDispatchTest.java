@@ -154,12 +154,11 @@ class JobDispatchTest {
     Worker remote = add(new OtherNode().pool);
 
     await()
-        .until(
-            () -> {
-              add(local);
-              publish(0);
-              return remote.isDone();
-            });
+        .until(() -> {
+          add(local);
+          publish(0);
+          return remote.isDone();
+        });
 
     assertThat(remote.removeOutcome()).isPresent();
   }
@@ -285,11 +284,10 @@ class JobDispatchTest {
       publish(random.nextInt(GROUPS));
     }
     await()
-        .until(
-            () -> {
-              replaceDone(workers, 20, pools::getLast);
-              return received.size() >= jobs;
-            });
+        .until(() -> {
+          replaceDone(workers, 20, pools::getLast);
+          return received.size() >= jobs;
+        });
 
     assertThat(received).hasSize(jobs).doesNotHaveDuplicates().allMatch(job -> job.endsWith("/1"));
     pools.forEach(WorkerPool::close);
@@ -377,9 +375,8 @@ class JobDispatchTest {
   }
 
   private WorkerPool localPool() {
-    return pool(
-        each ->
-            new WorkerPool.Target(each.group().dispatcher(), Optional.empty(), subscription(each)));
+    return pool(each ->
+        new WorkerPool.Target(each.group().dispatcher(), Optional.empty(), subscription(each)));
   }
 
   private WorkerPool pool(Function<QueuePartition, WorkerPool.Target> targets) {
@@ -447,13 +444,10 @@ class JobDispatchTest {
     /** Waits until a request with a loan is waiting at its leader, or has been replaced. */
     void awaitLoan() {
       await()
-          .until(
-              () ->
-                  lenders.stream()
-                      .anyMatch(
-                          thread ->
-                              thread.getState() == Thread.State.TIMED_WAITING
-                                  || !thread.isAlive()));
+          .until(() ->
+              lenders.stream()
+                  .anyMatch(thread ->
+                      thread.getState() == Thread.State.TIMED_WAITING || !thread.isAlive()));
     }
   }
 

@@ -80,10 +80,9 @@ class GetEventsTest {
               ServiceException.class,
               e -> assertThat(Problem.of(e.error()).status()).isEqualTo(503));
     }
-    assertThatThrownBy(
-            () ->
-                new GetEvents(new FailingReads(ErrorCode.TOPIC_NOT_FOUND))
-                    .handle(request("text/event-stream")))
+    assertThatThrownBy(() ->
+            new GetEvents(new FailingReads(ErrorCode.TOPIC_NOT_FOUND))
+                .handle(request("text/event-stream")))
         .isInstanceOfSatisfying(
             ServiceException.class, e -> assertThat(Problem.of(e.error()).status()).isEqualTo(404));
   }

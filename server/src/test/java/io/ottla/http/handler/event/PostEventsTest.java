@@ -45,19 +45,17 @@ class PostEventsTest {
   private final List<ProduceRequest> requests = new ArrayList<>();
 
   private RequestHandler jsonHandler(ServiceResult<ProduceResult> result) {
-    return new PostEvents(
-        (_, request) -> {
-          requests.add(request);
-          return result.orThrow();
-        });
+    return new PostEvents((_, request) -> {
+      requests.add(request);
+      return result.orThrow();
+    });
   }
 
   private RequestHandler bytesHandler(ServiceResult<ProduceResult> result) {
-    return new PostEventBytes(
-        (_, request) -> {
-          requests.add(request);
-          return result.orThrow();
-        });
+    return new PostEventBytes((_, request) -> {
+      requests.add(request);
+      return result.orThrow();
+    });
   }
 
   private static ServiceResult<ProduceResult> partiallyCommitted() {

@@ -36,17 +36,16 @@ class UploadChunksTest {
   private AtomicInteger startPutting(List<NumberedEvent> events, int bytes) {
     AtomicInteger puts = new AtomicInteger();
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                for (int i = 0; i < 100; i++) {
-                  chunks.put(events, bytes, 0);
-                  puts.incrementAndGet();
-                }
-              } catch (InterruptedException e) {
-                throw new AssertionError(e);
-              }
-            });
+        .start(() -> {
+          try {
+            for (int i = 0; i < 100; i++) {
+              chunks.put(events, bytes, 0);
+              puts.incrementAndGet();
+            }
+          } catch (InterruptedException e) {
+            throw new AssertionError(e);
+          }
+        });
     return puts;
   }
 

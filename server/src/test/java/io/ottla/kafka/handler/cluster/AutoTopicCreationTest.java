@@ -83,10 +83,8 @@ class AutoTopicCreationTest {
     var response =
         SingleBrokerFixture.body(
             new AuditedRequest(auditLog, () -> origin)
-                .call(
-                    () ->
-                        new Metadata(autoCreation)
-                            .handle(broker.call(12, request, 1, permissions))),
+                .call(() ->
+                    new Metadata(autoCreation).handle(broker.call(12, request, 1, permissions))),
             MetadataResponseData.class);
     return Errors.forCode(response.topics().find(topic).errorCode());
   }

@@ -96,12 +96,11 @@ class FetchTest {
     broker.awaitLeader(topic, 0);
     Thread writer =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  for (int i = 0; i < 12; i++) {
-                    broker.append("trickle", 0, 10_000, i);
-                  }
-                });
+            .start(() -> {
+              for (int i = 0; i < 12; i++) {
+                broker.append("trickle", 0, 10_000, i);
+              }
+            });
     FetchRequestData request = request(LONG_WAIT_MS, 100_000, topic, partition(0, 0));
 
     PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));
@@ -270,15 +269,13 @@ class FetchTest {
     FetchRequestData request = request(0, 1, topic, partition(0, 0));
 
     Awaitility.await()
-        .untilAsserted(
-            () -> {
-              Response reply = fetch.handle(broker.call(LATEST_VERSION, request, 1));
-              List<Long> baseOffsets =
-                  baseOffsets(
-                      firstPartition(SingleBrokerFixture.body(reply, FetchResponseData.class)));
-              ((Response.Ready) reply).onComplete().run();
-              assertThat(baseOffsets.getFirst()).isGreaterThan(2);
-            });
+        .untilAsserted(() -> {
+          Response reply = fetch.handle(broker.call(LATEST_VERSION, request, 1));
+          List<Long> baseOffsets =
+              baseOffsets(firstPartition(SingleBrokerFixture.body(reply, FetchResponseData.class)));
+          ((Response.Ready) reply).onComplete().run();
+          assertThat(baseOffsets.getFirst()).isGreaterThan(2);
+        });
   }
 
   /** kafkajs advances only by records, so it would fetch an empty batch again without end. */

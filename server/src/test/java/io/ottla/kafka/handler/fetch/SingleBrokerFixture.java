@@ -139,10 +139,8 @@ public final class SingleBrokerFixture implements AutoCloseable {
     ByteBuffer key = ByteBuffer.allocate(1);
     List<Event> events =
         Arrays.stream(timestampsMs)
-            .mapToObj(
-                timestamp ->
-                    new Event(
-                        partition, key, ByteBuffer.allocate(valueBytes), List.of(), timestamp))
+            .mapToObj(timestamp ->
+                new Event(partition, key, ByteBuffer.allocate(valueBytes), List.of(), timestamp))
             .toList();
     services
         .produceEvents(Permissions.ALL)

@@ -105,13 +105,12 @@ class ConsumerGroupChurnTest {
       for (int i = 0; i < 4; i++) {
         Random random = new Random(seed + i);
         members.add(
-            executor.submit(
-                () -> {
-                  while (!stopped.get()) {
-                    runMember(group, settings, random, tracker, stopped);
-                  }
-                  return null;
-                }));
+            executor.submit(() -> {
+              while (!stopped.get()) {
+                runMember(group, settings, random, tracker, stopped);
+              }
+              return null;
+            }));
       }
       for (int i = 0; i < 2; i++) {
         tracker.awaitCommits();
@@ -129,11 +128,10 @@ class ConsumerGroupChurnTest {
     try (Admin admin = Admin.create(KafkaClients.config(fixture.bootstrapServers()))) {
       Map<TopicPartition, OffsetAndMetadata> stored =
           admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
-      tracker.committed.forEach(
-          (partition, offset) ->
-              assertThat(stored.get(partition).offset())
-                  .as("commit of %s, seed %d", partition, seed)
-                  .isGreaterThanOrEqualTo(offset));
+      tracker.committed.forEach((partition, offset) ->
+          assertThat(stored.get(partition).offset())
+              .as("commit of %s, seed %d", partition, seed)
+              .isGreaterThanOrEqualTo(offset));
     }
   }
 

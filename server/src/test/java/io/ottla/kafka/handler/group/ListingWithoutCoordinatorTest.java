@@ -37,10 +37,8 @@ class ListingWithoutCoordinatorTest {
       fixture.services.clusters().stopBroker("c1", 2, StopMode.CRASH);
       fixture.services.clusters().stopBroker("c1", 3, StopMode.CRASH);
       await()
-          .until(
-              () ->
-                  fixture.cluster().dataGroups().stream()
-                      .allMatch(group -> group.leader().isEmpty()));
+          .until(() ->
+              fixture.cluster().dataGroups().stream().allMatch(group -> group.leader().isEmpty()));
 
       assertThat(errors(survivor, ApiKeys.LIST_GROUPS))
           .containsOnly(Errors.COORDINATOR_LOAD_IN_PROGRESS);

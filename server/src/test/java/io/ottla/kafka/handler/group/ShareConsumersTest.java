@@ -76,10 +76,9 @@ class ShareConsumersTest {
     try (var consumer = consumer()) {
       var records = poll(consumer);
       assertThat(records).extracting(ConsumerRecord::value).containsExactly("0", "1", "2", "3");
-      records.forEach(
-          record ->
-              consumer.acknowledge(
-                  record, List.of(RELEASE, ACCEPT, REJECT, RENEW).get((int) record.offset())));
+      records.forEach(record ->
+          consumer.acknowledge(
+              record, List.of(RELEASE, ACCEPT, REJECT, RENEW).get((int) record.offset())));
       assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
     }
 
@@ -224,12 +223,11 @@ class ShareConsumersTest {
     assertThat(listShareGroups()).doesNotContain(name);
     UUID topicId = fixture.cluster().view().topic(name).orElseThrow().id();
     await()
-        .until(
-            () ->
-                fixture.cluster().dataGroups().stream()
-                    .flatMap(dataGroup -> dataGroup.localLeader().stream())
-                    .flatMap(replica -> replica.queues().keys().stream())
-                    .noneMatch(key -> key.topicId().equals(topicId)));
+        .until(() ->
+            fixture.cluster().dataGroups().stream()
+                .flatMap(dataGroup -> dataGroup.localLeader().stream())
+                .flatMap(replica -> replica.queues().keys().stream())
+                .noneMatch(key -> key.topicId().equals(topicId)));
   }
 
   @Test

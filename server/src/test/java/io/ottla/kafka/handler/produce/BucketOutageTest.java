@@ -76,10 +76,9 @@ class BucketOutageTest {
       assertThat(publish(sequence)).isEqualTo(sequence);
     }
     await()
-        .until(
-            () ->
-                broker.dataGroup(topic, 0).anyReader().orElseThrow().remoteEndOffset(topic.id(), 0)
-                    == 2);
+        .until(() ->
+            broker.dataGroup(topic, 0).anyReader().orElseThrow().remoteEndOffset(topic.id(), 0)
+                == 2);
     bucket.inject(FaultyStore.Fault.UNAVAILABLE);
     requestsBeforeOutage = bucket.requests().size();
   }
@@ -133,10 +132,9 @@ class BucketOutageTest {
           () ->
               consumer
                   .poll(POLL_TIMEOUT)
-                  .forEach(
-                      record ->
-                          deliveries.add(
-                              record.offset() + "@" + record.deliveryCount().orElseThrow())));
+                  .forEach(record ->
+                      deliveries.add(
+                          record.offset() + "@" + record.deliveryCount().orElseThrow())));
 
       assertThat(deliveries).containsExactlyInAnyOrder("0@1", "1@1", "2@1");
     }
@@ -145,20 +143,18 @@ class BucketOutageTest {
   private <T> void pollThroughOutage(List<T> received, List<T> duringOutage, Runnable poll) {
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              poll.run();
-              return failedDownloads() >= 3 && received.size() >= duringOutage.size();
-            });
+        .until(() -> {
+          poll.run();
+          return failedDownloads() >= 3 && received.size() >= duringOutage.size();
+        });
     assertThat(received).isEqualTo(duringOutage);
     bucket.heal();
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              poll.run();
-              return received.size() >= 3;
-            });
+        .until(() -> {
+          poll.run();
+          return received.size() >= 3;
+        });
   }
 
   /** Omits the third segment, which the offloader reads back as soon as a publish has closed it. */

@@ -342,18 +342,13 @@ class ProduceTest {
         .submit(
             new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1), HangTimeout.DURATION);
     Awaitility.await()
-        .until(
-            () ->
-                broker
-                    .dataGroup(topic, 0)
-                    .localLeader()
-                    .filter(
-                        replica ->
-                            replica
-                                .configs()
-                                .get(new PartitionId(topic.id(), 0))
-                                .usesLogAppendTime())
-                    .isPresent());
+        .until(() ->
+            broker
+                .dataGroup(topic, 0)
+                .localLeader()
+                .filter(replica ->
+                    replica.configs().get(new PartitionId(topic.id(), 0)).usesLogAppendTime())
+                .isPresent());
     long id = initProducerId();
     long beforeMs = broker.cluster().clock().wallMs();
 

@@ -64,10 +64,9 @@ class UnknownProducerTest {
         new SingleBrokerFixture(directory, settings -> settings.withMemory(forOneProducer))) {
       DataGroup group = broker.dataGroup(broker.createTopic("t", 1), 0);
       await()
-          .until(
-              () ->
-                  group.localLeader().orElseThrow().limits().of(StateKind.KAFKA_PRODUCER_STATE)
-                      < 1_000);
+          .until(() ->
+              group.localLeader().orElseThrow().limits().of(StateKind.KAFKA_PRODUCER_STATE)
+                  < 1_000);
       var config = KafkaClients.config(broker.listen());
       try (var ended =
           new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {

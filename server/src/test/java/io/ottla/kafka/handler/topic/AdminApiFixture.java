@@ -89,15 +89,14 @@ final class AdminApiFixture implements AutoCloseable {
 
   private long maxAppliedIndex(int group) {
     return IntStream.rangeClosed(1, 3)
-        .mapToObj(
-            broker ->
-                deployment
-                    .onlineClusters()
-                    .getFirst()
-                    .broker(broker)
-                    .orElseThrow()
-                    .raft()
-                    .orElseThrow())
+        .mapToObj(broker ->
+            deployment
+                .onlineClusters()
+                .getFirst()
+                .broker(broker)
+                .orElseThrow()
+                .raft()
+                .orElseThrow())
         .mapToLong(raft -> raft.status(group).appliedIndex())
         .max()
         .orElseThrow();
@@ -107,14 +106,13 @@ final class AdminApiFixture implements AutoCloseable {
   void append(String topic, int partition, int count) {
     List<Event> events =
         IntStream.range(0, count)
-            .mapToObj(
-                _ ->
-                    new Event(
-                        partition,
-                        null,
-                        ByteBuffer.wrap("1".getBytes(StandardCharsets.UTF_8)),
-                        List.of(),
-                        1))
+            .mapToObj(_ ->
+                new Event(
+                    partition,
+                    null,
+                    ByteBuffer.wrap("1".getBytes(StandardCharsets.UTF_8)),
+                    List.of(),
+                    1))
             .toList();
     services
         .produceEvents(Permissions.ALL)
@@ -143,10 +141,9 @@ final class AdminApiFixture implements AutoCloseable {
               .reader();
       // Wait before reading: a read's offsets can be newer than its bytes.
       Awaitility.await()
-          .until(
-              () ->
-                  reader.read(topic.id(), 0, 0, 1) instanceof PartitionRead.Batches batches
-                      && batches.offsets().logEndOffset() == endOffset);
+          .until(() ->
+              reader.read(topic.id(), 0, 0, 1) instanceof PartitionRead.Batches batches
+                  && batches.offsets().logEndOffset() == endOffset);
       PartitionRead read = reader.read(topic.id(), 0, 0, 1 << 20);
       replicas.add(((PartitionRead.Batches) read).bytes());
     }

@@ -70,11 +70,8 @@ class DeleteRecordsAndLogDirsTest {
         .find(topic)
         .partitions()
         .stream()
-        .<Object>map(
-            result ->
-                result.errorCode() == 0
-                    ? result.lowWatermark()
-                    : Errors.forCode(result.errorCode()))
+        .<Object>map(result ->
+            result.errorCode() == 0 ? result.lowWatermark() : Errors.forCode(result.errorCode()))
         .toList();
   }
 

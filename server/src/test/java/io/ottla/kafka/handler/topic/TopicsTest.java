@@ -377,10 +377,9 @@ class TopicsTest {
 
   private static List<String> partitions(DescribeTopicPartitionsResponseData response) {
     return response.topics().stream()
-        .flatMap(
-            topic ->
-                topic.partitions().stream()
-                    .map(partition -> topic.name() + " " + partition.partitionIndex()))
+        .flatMap(topic ->
+            topic.partitions().stream()
+                .map(partition -> topic.name() + " " + partition.partitionIndex()))
         .toList();
   }
 }

@@ -115,9 +115,8 @@ class SchemaMergeTest {
   private static List<?> contents(SchemaRegistry registry) {
     return registry
         .versions()
-        .map(
-            version ->
-                List.of(version.subject(), version.number(), version.schema(), version.deleted()))
+        .map(version ->
+            List.of(version.subject(), version.number(), version.schema(), version.deleted()))
         .toList();
   }
 

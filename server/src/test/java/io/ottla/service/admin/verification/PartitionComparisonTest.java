@@ -58,10 +58,9 @@ class PartitionComparisonTest {
   }
 
   private static Optional<SegmentSource> failingSource() {
-    return source(
-        _ -> {
-          throw new IOException("Input/output error");
-        });
+    return source(_ -> {
+      throw new IOException("Input/output error");
+    });
   }
 
   private static PartitionCheck compare(Map<Integer, Optional<SegmentSource>> sources) {

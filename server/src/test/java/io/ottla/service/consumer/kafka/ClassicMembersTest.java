@@ -132,12 +132,11 @@ class ClassicMembersTest {
                 .list(Optional.empty(), Optional.of("g"), PageRequest.first(10))
                 .items())
         .singleElement()
-        .satisfies(
-            consumer -> {
-              assertThat(consumer.client())
-                  .isEqualTo(new MemberClient(Optional.of("a"), Optional.of("h")));
-              assertThat(consumer.partitions()).isEqualTo(PARTITIONS);
-            });
+        .satisfies(consumer -> {
+          assertThat(consumer.client())
+              .isEqualTo(new MemberClient(Optional.of("a"), Optional.of("h")));
+          assertThat(consumer.partitions()).isEqualTo(PARTITIONS);
+        });
 
     member.leave();
     long consumer = createConsumer("g").consumerId();
@@ -210,11 +209,10 @@ class ClassicMembersTest {
         Member member = new Member(group, "m" + i, SHORT_SESSION_MS);
         Random random = new Random(seed + i);
         members.add(
-            executor.submit(
-                () -> {
-                  member.runUntilStopped(random, owners, committed, stopped);
-                  return null;
-                }));
+            executor.submit(() -> {
+              member.runUntilStopped(random, owners, committed, stopped);
+              return null;
+            }));
       }
       int coordinatorGroup = GroupCoordinators.dataGroupOf(group, 3);
       for (int i = 0; i < 2; i++) {
@@ -236,11 +234,10 @@ class ClassicMembersTest {
     }
     assertThat(committed).isNotEmpty();
     var storedOffsets = services.groupOffsets(Permissions.ALL).fetch(cluster(), group);
-    committed.forEach(
-        (partition, offset) ->
-            assertThat(storedOffsets.get(new NamedTopicPartition(TOPIC, partition)).offset())
-                .as("committed offset of partition %d", partition)
-                .isGreaterThanOrEqualTo(offset));
+    committed.forEach((partition, offset) ->
+        assertThat(storedOffsets.get(new NamedTopicPartition(TOPIC, partition)).offset())
+            .as("committed offset of partition %d", partition)
+            .isGreaterThanOrEqualTo(offset));
   }
 
   private io.ottla.service.consumer.ConsumerMembership createConsumer(String group) {
@@ -284,22 +281,21 @@ class ClassicMembersTest {
 
     KafkaGroupReply<JoinResult> join() throws InterruptedException {
       joinCount++;
-      return replyOf(
-          () ->
-              services
-                  .groupMembership(Permissions.ALL)
-                  .join(
-                      cluster(),
-                      new Join(
-                          group,
-                          identity(),
-                          name + "-" + joinCount,
-                          false,
-                          new JoiningClient(name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
-                          "consumer",
-                          List.of(new Protocol("range", bytes(name), List.of(TOPIC))),
-                          Long.MAX_VALUE))
-                  .await());
+      return replyOf(() ->
+          services
+              .groupMembership(Permissions.ALL)
+              .join(
+                  cluster(),
+                  new Join(
+                      group,
+                      identity(),
+                      name + "-" + joinCount,
+                      false,
+                      new JoiningClient(name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
+                      "consumer",
+                      List.of(new Protocol("range", bytes(name), List.of(TOPIC))),
+                      Long.MAX_VALUE))
+              .await());
     }
 
     /**
@@ -331,29 +327,25 @@ class ClassicMembersTest {
             .add(new NamedTopicPartition(TOPIC, i));
       }
       Map<String, Assignment> assignments = new HashMap<>();
-      partitionsByMember.forEach(
-          (member, assigned) ->
-              assignments.put(
-                  member,
-                  new Assignment(
-                      bytes(
-                          String.join(
-                              ",", assigned.stream().map(p -> "" + p.partition()).toList())),
-                      assigned)));
+      partitionsByMember.forEach((member, assigned) ->
+          assignments.put(
+              member,
+              new Assignment(
+                  bytes(String.join(",", assigned.stream().map(p -> "" + p.partition()).toList())),
+                  assigned)));
       KafkaGroupReply<SyncResult> syncReply =
-          replyOf(
-              () ->
-                  services
-                      .groupMembership(Permissions.ALL)
-                      .sync(
-                          cluster(),
-                          new Sync(
-                              group,
-                              identity(),
-                              joined.generation(),
-                              Optional.empty(),
-                              Optional.empty(),
-                              assignments)));
+          replyOf(() ->
+              services
+                  .groupMembership(Permissions.ALL)
+                  .sync(
+                      cluster(),
+                      new Sync(
+                          group,
+                          identity(),
+                          joined.generation(),
+                          Optional.empty(),
+                          Optional.empty(),
+                          assignments)));
       if (!(syncReply instanceof Ready<SyncResult>(SyncResult syncResult))) {
         id = errorOf(syncReply) == KafkaGroupError.REBALANCING ? id : "";
         return false;
@@ -425,11 +417,10 @@ class ClassicMembersTest {
             }
           }
           if (random.nextInt(40) == 0) {
-            replyOf(
-                () ->
-                    services
-                        .groupMembership(Permissions.ALL)
-                        .leave(cluster(), new Leave(group, List.of(identity()))));
+            replyOf(() ->
+                services
+                    .groupMembership(Permissions.ALL)
+                    .leave(cluster(), new Leave(group, List.of(identity()))));
             id = "";
             break;
           }

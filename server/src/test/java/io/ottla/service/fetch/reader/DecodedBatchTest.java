@@ -27,11 +27,10 @@ class DecodedBatchTest {
     WeakReference<byte[]> readBuffer = readAndRetainOneBatch(retained);
 
     Awaitility.await()
-        .until(
-            () -> {
-              System.gc();
-              return readBuffer.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return readBuffer.refersTo(null);
+        });
 
     assertThat(retained.getFirst().records().getFirst().value()).isEqualTo(value(7));
   }

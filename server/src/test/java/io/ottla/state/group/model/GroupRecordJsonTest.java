@@ -84,10 +84,9 @@ class GroupRecordJsonTest {
 
   @Test
   void rejectsNewerVersionOfKnownType() {
-    assertThatThrownBy(
-            () ->
-                GroupRecordJson.decode(
-                    json("{\"type\":\"group\",\"group\":\"g1\"}"), json("{\"version\":2}")))
+    assertThatThrownBy(() ->
+            GroupRecordJson.decode(
+                json("{\"type\":\"group\",\"group\":\"g1\"}"), json("{\"version\":2}")))
         .isInstanceOf(GroupRecordException.class)
         .hasMessageContaining("version=2");
   }

@@ -111,9 +111,8 @@ final class PostIngest implements RequestHandler {
     int repeated =
         (int)
             result.orThrow().events().stream()
-                .filter(
-                    event ->
-                        event instanceof EventResult.Committed committed && committed.repeated())
+                .filter(event ->
+                    event instanceof EventResult.Committed committed && committed.repeated())
                 .count();
     return new IngestedJson(events.size() - repeated, repeated);
   }
