@@ -28,7 +28,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
     <!-- Dependency and plugin versions are declared only in this file. -->
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
     <jetty.version>12.1.16</jetty.version>
     <jackson.version>3.3.1</jackson.version>
     <re2j.version>1.9</re2j.version>
@@ -133,7 +133,6 @@
         <version>${ratis.version}</version>
         <exclusions><exclusion><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId></exclusion></exclusions>
       </dependency>
-      <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-thirdparty-misc</artifactId><version>1.1.0</version></dependency>
 
       <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-bom</artifactId><version>${jetty.version}</version><type>pom</type><scope>import</scope></dependency>

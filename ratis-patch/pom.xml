@@ -11,7 +11,7 @@
 
   <artifactId>ottla-ratis-patch</artifactId>
   <name>Ottla Ratis patch</name>
-  <description>The common and server classes of Apache Ratis, four of which are replaced, and two of which have calls redirected.</description>
+  <description>The common and server classes of Apache Ratis, four of which are replaced, and three of which have calls redirected.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
@@ -59,7 +59,7 @@
                   <excludes>META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
                   <fileMappers>
                     <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
-                      <pattern>(DivisionPropertiesImpl|FollowerState.*|SegmentedRaftLogWorker)\.class$</pattern>
+                      <pattern>(DivisionPropertiesImpl|FollowerState.*|SegmentedRaftLogWorker|ServerState)\.class$</pattern>
                       <replacement>$0.orig</replacement>
                     </fileMapper>
                   </fileMappers>

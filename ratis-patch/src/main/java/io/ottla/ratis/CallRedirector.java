@@ -18,12 +18,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Makes released classes of Ratis call static methods of this module in three places, and changes
+ * Makes released classes of Ratis call static methods of this module in four places, and changes
  * nothing else. Maven runs it after compiling this module. Not thread-safe.
  */
 public final class CallRedirector {
   private static final ClassDesc GATE = ClassDesc.of("org.apache.ratis.server.impl.ElectionGate");
   private static final ClassDesc BUFFERS = ClassDesc.of("org.apache.ratis.util.JournalBuffers");
+  private static final ClassDesc CONFIGURATION =
+      ClassDesc.of("org.apache.ratis.server.impl.ConfigurationFile");
   private static final String ORIGINAL_SUFFIX = ".orig";
 
   /**
@@ -50,6 +52,13 @@ public final class CallRedirector {
     new CallRedirector(
             new Redirect("roleChangeChecking", "RaftServerImpl.isRunning", GATE, "allowsElection"))
         .rewrite(server.resolve("impl"), "FollowerState");
+    new CallRedirector(
+            new Redirect(
+                "writeRaftConfiguration",
+                "RaftStorageImpl.writeRaftConfiguration",
+                CONFIGURATION,
+                "writeOrWarn"))
+        .rewrite(server.resolve("impl"), "ServerState");
     new CallRedirector(
             new Redirect("<init>", "ByteBuffer.allocateDirect", BUFFERS, "allocate"),
             new Redirect("close", "PlatformDependent.freeDirectBuffer", BUFFERS, "free"))

@@ -8,10 +8,9 @@ import java.util.Map;
 
 /**
  * Drops redundant Ratis warnings. Each broker has its own pause monitor, and each follower its own
- * timer, so only the first report of a process pause is logged. The interrupt of a closing
- * journal's writer is intentional, and is not logged at all. Nor is a request from an earlier term,
- * which any leader change can cause, or the state of each follower after a lost leadership.
- * Instantiated by {@code logback.xml}. Thread-safe.
+ * timer, so only the first report of a process pause is logged. A request from an earlier term,
+ * which any leader change can cause, is not logged at all. Nor is the state of each follower after
+ * a lost leadership. Instantiated by {@code logback.xml}. Thread-safe.
  */
 public final class RatisLogFilter extends Filter<ILoggingEvent> {
   /** Reports that are closer together than this are considered to describe the same pause. */
@@ -35,8 +34,7 @@ public final class RatisLogFilter extends Filter<ILoggingEvent> {
   }
 
   private static boolean isRoutine(String message) {
-    return message.endsWith("got interrupted while still running")
-        || (message.startsWith("Follower ") && message.contains("lastRpcResponseTime="))
+    return (message.startsWith("Follower ") && message.contains("lastRpcResponseTime="))
         || (message.contains("Failed to recognize") && message.contains(" < currentTerm"));
   }
 

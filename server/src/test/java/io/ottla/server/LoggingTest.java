@@ -68,15 +68,6 @@ class LoggingTest {
 
   @Test
   @ResourceLock(Resources.SYSTEM_ERR)
-  void intentionalInterruptOfJournalWriterIsNotLogged() throws JoranException {
-    String message = "writer got interrupted while still running";
-
-    assertThat(captureLog("org.apache.ratis.server.raftlog.Worker", message))
-        .doesNotContain(message);
-  }
-
-  @Test
-  @ResourceLock(Resources.SYSTEM_ERR)
   void requestFromEarlierTermIsNotLoggedButSecondLeaderOfOneTermIs() throws JoranException {
     String logger = "org.apache.ratis.server.RaftServer$Division";
     String prefix = "Failed to recognize 3 as leader for APPEND_ENTRIES since ";

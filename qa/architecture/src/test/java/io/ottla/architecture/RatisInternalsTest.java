@@ -17,7 +17,7 @@ class RatisInternalsTest {
       "ratis\\.server\\.(impl|metrics|util|raftlog\\.segmented)\\."
           + "|RaftLogBase|RaftStorageImpl|AwaitToRun|JvmPauseMonitor"
           + "|\\(Raft\\w+Protocol\\)"
-          + "|\"(raft-meta(\\.conf)?\"|log_inprogress)";
+          + "|\"(raft-meta(\\.\\w+)?\"|log_inprogress)";
 
   @Test
   void replicationUsesNoReflectionAndReadsNoStackTraces() throws IOException {

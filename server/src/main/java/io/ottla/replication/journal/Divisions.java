@@ -2,7 +2,6 @@ package io.ottla.replication.journal;
 
 import io.ottla.platform.concurrent.Uninterruptibles;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -22,8 +21,6 @@ import org.slf4j.LoggerFactory;
 public final class Divisions {
   private static final Logger LOG = LoggerFactory.getLogger(Divisions.class);
 
-  private static final Duration WAKE_INTERVAL = Duration.ofMillis(2);
-
   private Divisions() {}
 
   /** Appends a leader's entries on the calling thread, without the server's thread handoff. */
@@ -38,21 +35,14 @@ public final class Divisions {
     return ((RaftClientAsynchronousProtocol) leader).submitClientRequestAsync(request);
   }
 
-  /**
-   * Closes divisions in parallel, and blocks until all are closed. Wakes their idle journal writer
-   * threads, for which Ratis would wait up to a second. Failures are logged.
-   */
+  /** Closes divisions in parallel, and blocks until all are closed. Failures are logged. */
   public static void closeAll(List<RaftServer.Division> divisions) {
     List<Thread> closers =
         divisions.stream()
             .map(division -> Thread.ofPlatform().name("ottla-close").start(() -> close(division)))
             .toList();
     for (Thread closer : closers) {
-      Uninterruptibles.await(() -> {
-        while (!closer.join(WAKE_INTERVAL)) {
-          divisions.forEach(Divisions::wakeWriter);
-        }
-      });
+      Uninterruptibles.await(() -> closer.join());
     }
   }
 
@@ -61,12 +51,6 @@ public final class Divisions {
       division.close();
     } catch (RuntimeException | Error e) {
       LOG.warn("failed to close replica: division={}", division, e);
-    }
-  }
-
-  private static void wakeWriter(RaftServer.Division division) {
-    if (division.getStateMachine() instanceof JournalledStateMachine state) {
-      state.wakeWriter(division::getRaftLog);
     }
   }
 }

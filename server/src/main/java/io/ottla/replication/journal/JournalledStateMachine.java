@@ -5,7 +5,6 @@ import io.ottla.platform.disk.FsyncException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
@@ -25,12 +24,6 @@ public abstract class JournalledStateMachine extends BaseStateMachine {
 
   private final Disk disk;
   private volatile @Nullable JournalSyncer syncer;
-
-  /** The journal writer thread, or null before its first flush. */
-  private volatile @Nullable Thread writerThread;
-
-  private volatile boolean isSyncing;
-  private volatile boolean writerInterrupted;
 
   protected JournalledStateMachine(Disk disk) {
     this.disk = disk;
@@ -54,44 +47,12 @@ public abstract class JournalledStateMachine extends BaseStateMachine {
    */
   @Override
   public CompletableFuture<Void> flush(long index) {
-    isSyncing = true;
-    writerThread = Thread.currentThread();
     try {
       syncer().sync(index);
       return CompletableFuture.completedFuture(null);
     } catch (Throwable e) {
       return CompletableFuture.failedFuture(e);
-    } finally {
-      isSyncing = false;
     }
-  }
-
-  /**
-   * Wakes the writer thread of a closed journal. The thread polls for work with a one-second
-   * timeout, which would delay the close. It is interrupted only while it is waiting and the
-   * journal accepts no more writes. Used when a replica is removed and when the broker shuts down.
-   *
-   * <p>A thread that has just been handed a final write is indistinguishable from an idle one. That
-   * write then fails as it would in a crash. It is never acked, because the replica has already
-   * disconnected from the network.
-   */
-  public void wakeWriter(Supplier<RaftLog> journal) {
-    Thread thread = writerThread;
-    if (thread != null
-        && !isSyncing
-        && !journal.get().isOpened()
-        && thread.getState() == Thread.State.TIMED_WAITING) {
-      writerInterrupted = true;
-      thread.interrupt();
-    }
-  }
-
-  /**
-   * Returns whether {@link #wakeWriter} interrupted the writer thread, in which case a failed write
-   * does not indicate a disk failure.
-   */
-  protected boolean wasWriterInterrupted() {
-    return writerInterrupted;
   }
 
   /**

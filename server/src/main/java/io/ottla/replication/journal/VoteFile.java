@@ -31,6 +31,7 @@ public final class VoteFile {
   private static final Logger LOG = LoggerFactory.getLogger(VoteFile.class);
   public static final String NAME = "raft-meta";
   private static final String CONFIGURATION_NAME = "raft-meta.conf";
+  private static final String BOOTSTRAP_NAME = "raft-meta.bootstrap";
 
   /**
    * Maximum by which the file's term may exceed all known terms. A higher term indicates
@@ -128,12 +129,14 @@ public final class VoteFile {
   /**
    * Quarantines the configuration file unless it lists exactly the given members with equal
    * priorities. A group's configuration never changes, so any difference indicates corruption.
+   * Deletes the bootstrap configuration, which Ratis writes anew, but fails on if it is corrupt.
    *
    * @param lastIndex the last journal index, which the index of the configuration entry must not
    *     exceed
    */
   public static void repairConfiguration(
       Disk disk, Path journal, Set<String> members, long lastIndex) throws IOException {
+    disk.delete(journal.resolve(BOOTSTRAP_NAME));
     Path path = journal.resolve(CONFIGURATION_NAME);
     if (!disk.exists(path)) {
       return;

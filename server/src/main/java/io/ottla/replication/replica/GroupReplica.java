@@ -544,9 +544,7 @@ public final class GroupReplica extends JournalledStateMachine {
 
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
-    if (!wasWriterInterrupted()) {
-      fail("journal of group " + spec.number() + " failed", classifyFailure(cause));
-    }
+    fail("journal of group " + spec.number() + " failed", classifyFailure(cause));
   }
 
   /** Fails the broker after an error that may have left this replica in an inconsistent state. */

@@ -3,15 +3,11 @@ package io.ottla.replication.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.testkit.HangTimeout;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -19,7 +15,6 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -125,46 +120,5 @@ class JournalledStateMachineTest {
     flushIndex = 7;
 
     assertThat(state.findLastDurable(fakeJournal())).isEqualTo(TermIndex.valueOf(3, 7));
-  }
-
-  private static void waitForWork() {
-    try {
-      var _ = new CountDownLatch(1).await(1, TimeUnit.HOURS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  @Test
-  void journalThreadIsInterruptedOnlyWhenIdleAndJournalIsClosed() throws Exception {
-    AtomicBoolean opened = new AtomicBoolean(true);
-    RaftLog journal = proxy(RaftLog.class, (_, _) -> opened.get());
-    CountDownLatch written = new CountDownLatch(1);
-    AtomicBoolean working = new AtomicBoolean(true);
-    Thread thread =
-        Thread.ofPlatform()
-            .daemon()
-            .start(() -> {
-              var _ = state.flush(11);
-              written.countDown();
-              while (working.get()) {
-                Thread.onSpinWait();
-              }
-              waitForWork();
-            });
-    written.await();
-    opened.set(false);
-    state.wakeWriter(() -> journal);
-    assertThat(thread.isInterrupted()).isFalse();
-    opened.set(true);
-    working.set(false);
-    Awaitility.await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
-    state.wakeWriter(() -> journal);
-    assertThat(thread.isInterrupted()).isFalse();
-
-    opened.set(false);
-    state.wakeWriter(() -> journal);
-
-    assertThat(thread.join(HangTimeout.DURATION)).isTrue();
   }
 }

@@ -221,28 +221,6 @@ class RatisAssumptionsTest {
   }
 
   @Test
-  void idleJournalWriterPollsAndExitsWhenInterrupted(@TempDir Path directory) throws Exception {
-    var writer = new CompletableFuture<Thread>();
-    var stateMachine =
-        new BaseStateMachine() {
-          @Override
-          public CompletableFuture<Void> flush(long index) {
-            writer.complete(Thread.currentThread());
-            return CompletableFuture.completedFuture(null);
-          }
-        };
-    try (var replica = new BareReplica(directory, stateMachine)) {
-      replica.append(1, 0).get();
-      await().until(() -> writer.get().getState() == Thread.State.TIMED_WAITING);
-
-      writer.get().interrupt();
-
-      // The thread is back in its pool, where it waits without a timeout.
-      await().until(() -> writer.get().getState() == Thread.State.WAITING);
-    }
-  }
-
-  @Test
   void failedFlushIsDistinguishableFromFailedPreallocation(@TempDir Path directory)
       throws IOException {
     var segment =
@@ -280,9 +258,7 @@ class RatisAssumptionsTest {
             "util.JvmPauseMonitor",
             "Detected pause in JVM",
             "server.impl.RaftServerProxy",
-            "longer than the step-down-threshold",
-            "server.raftlog.segmented.SegmentedRaftLogWorker",
-            "got interrupted while still running");
+            "longer than the step-down-threshold");
 
     for (var warning : warningsByClass.entrySet()) {
       assertThat(UnpatchedRatis.classFile("org.apache.ratis." + warning.getKey()))
@@ -312,23 +288,23 @@ class RatisAssumptionsTest {
     Map<String, Long> reviewedChecksums =
         Map.of(
             "util.AwaitForSignal",
-            3381902475L,
+            757698441L,
             "util.AwaitToRun",
-            2358343806L,
+            2743061118L,
             "util.PureJavaCrc32C",
-            1887896270L,
+            3563450158L,
             "server.impl.DivisionPropertiesImpl",
-            4081225669L,
+            3997989295L,
             "server.impl.FollowerState",
-            3356576253L,
+            1094550768L,
             "server.leader.LogAppender",
-            2828677308L,
+            4081909521L,
             "server.leader.LogAppenderBase",
-            2070799940L,
+            2606129781L,
             "server.leader.LogAppenderDefault",
-            4004477500L,
+            1123562763L,
             "server.raftlog.segmented.SegmentedRaftLogWorker",
-            2560168769L);
+            1665847542L);
 
     for (var reviewed : reviewedChecksums.entrySet()) {
       var checksum = new CRC32();

@@ -9,6 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -18,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.zip.CRC32C;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
@@ -164,6 +166,35 @@ class RatisPatchesTest {
 
       await().until(() -> cachedClosedSegments(journal).equals(0L));
     }
+  }
+
+  @Test
+  @ExtendWith(UnpatchedRatis.class)
+  void unpatchedReplicaClosesIfItCannotStoreItsConfiguration(@TempDir Path directory)
+      throws Exception {
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      commitConfigurationThatCannotBeStored(replica);
+
+      await().until(() -> !replica.division.getInfo().isAlive());
+    }
+  }
+
+  @Test
+  void patchedReplicaAppliesAConfigurationThatItCannotStore(@TempDir Path directory)
+      throws Exception {
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      commitConfigurationThatCannotBeStored(replica);
+
+      await().until(() -> replica.division.getInfo().getLastAppliedIndex() == 0);
+      assertThat(replica.division.getInfo().isAlive()).isTrue();
+    }
+  }
+
+  private static void commitConfigurationThatCannotBeStored(BareReplica replica) throws Exception {
+    Files.createDirectory(replica.journal.resolve("raft-meta.conf.tmp"));
+    var entry = LogProtoUtils.toLogEntryProto(replica.division.getRaftConf(), 1L, 0);
+    var request = BareReplica.heartbeat(1).addEntries(entry).setLeaderCommit(0);
+    Divisions.append(replica.division, request.build()).get();
   }
 
   private static void commit(BareReplica replica, long term, long index) throws Exception {

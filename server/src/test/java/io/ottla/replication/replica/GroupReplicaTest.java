@@ -16,19 +16,15 @@ import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.TransactionContext;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,29 +115,6 @@ class GroupReplicaTest {
     replica.notifyLogFailed(new IOException("Input/output error"), null);
 
     assertThat(failures).containsExactly("journal of group 1 failed");
-  }
-
-  /** A journal thread that has just received a write appears idle until it is scheduled. */
-  @Test
-  void writeInterruptedByCloseDoesNotFailBroker() throws Exception {
-    Thread writer =
-        Thread.ofPlatform()
-            .daemon()
-            .start(() -> {
-              var _ = replica.flush(1);
-              try {
-                var _ = new CountDownLatch(1).await(1, TimeUnit.HOURS);
-              } catch (InterruptedException e) {
-                replica.notifyLogFailed(new ClosedByInterruptException(), null);
-              }
-            });
-    Awaitility.await().until(() -> writer.getState() == Thread.State.TIMED_WAITING);
-    RaftLog closedLog = FakeDivision.proxy((_, _) -> false, RaftLog.class);
-
-    replica.wakeWriter(() -> closedLog);
-
-    assertThat(writer.join(HangTimeout.DURATION)).isTrue();
-    assertThat(failures).isEmpty();
   }
 
   /** Ratis notifies the replica of its leadership before the first entry is applied. */
