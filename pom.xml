@@ -32,7 +32,7 @@
     <jetty.version>12.1.16</jetty.version>
     <jackson.version>3.3.1</jackson.version>
     <re2j.version>1.9</re2j.version>
-    <aws-sdk.version>2.61.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <!-- The line that the AWS SDK uses. 5.5 replaces the bytes 0x80 to 0x9F in forwarded headers. -->
     <httpcore.version>5.4.4</httpcore.version>
     <cel.version>0.15.0</cel.version>
@@ -52,19 +52,19 @@
     <pcollections.version>5.0.0</pcollections.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
-    <bucket4j.version>8.21.0</bucket4j.version>
-    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <bucket4j.version>8.24.0</bucket4j.version>
+    <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <logstash-logback-encoder.version>9.0</logstash-logback-encoder.version>
     <kafka.version>4.4.0</kafka.version>
-    <surefire.version>3.5.4</surefire.version>
+    <surefire.version>3.7.0</surefire.version>
     <junit.version>6.1.3</junit.version>
-    <scalar.version>0.5.55</scalar.version>
+    <scalar.version>0.6.60</scalar.version>
     <uplot.version>1.6.30</uplot.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <assertj.version>3.27.7</assertj.version>
-    <bytebuddy.version>1.18.17</bytebuddy.version>
+    <bytebuddy.version>1.18.18</bytebuddy.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
@@ -72,19 +72,19 @@
     <awaitility.version>4.4.1</awaitility.version>
     <!-- Only qa/checks/fuzz uses Jazzer. -->
     <jazzer.version>0.30.0</jazzer.version>
-    <playwright.version>1.64.0</playwright.version>
+    <playwright.version>1.66.1</playwright.version>
     <axe-core.version>4.11.3</axe-core.version>
     <closure-compiler.version>v20261118</closure-compiler.version>
     <prometheus-metrics.version>1.10.0</prometheus-metrics.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <postgresql.version>42.7.13</postgresql.version>
-    <amqp-client.version>5.26.0</amqp-client.version>
-    <jnats.version>2.21.4</jnats.version>
-    <errorprone.version>2.52.0</errorprone.version>
+    <postgresql.version>42.7.15</postgresql.version>
+    <amqp-client.version>5.39.0</amqp-client.version>
+    <jnats.version>2.27.0</jnats.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <checkstyle.version>12.3.1</checkstyle.version>
+    <checkstyle.version>14.6.0</checkstyle.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <!-- The toolchain's Java; see also the profile `own-jdk`. -->
     <java.command>java</java.command>
@@ -229,7 +229,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
@@ -288,9 +288,9 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.4.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version></plugin>
       </plugins>
     </pluginManagement>
@@ -299,7 +299,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>tools-and-versions</id>
@@ -338,7 +338,8 @@
         <module>qa/architecture</module>
       </modules>
       <properties>
-        <errorprone>-Xplugin:ErrorProne -XepExcludedPaths:.*/(${lint.unchanged})[.]java</errorprone>
+        <!-- MixedMutabilityReturnType would reject each early `return List.of()` in a method that otherwise fills a new list. -->
+        <errorprone>-Xplugin:ErrorProne -Xep:MixedMutabilityReturnType:OFF -XepExcludedPaths:.*/(${lint.unchanged})[.]java</errorprone>
         <lint.unchanged/>
         <!-- picocli injects these fields before it runs a command. -->
         <nullaway.fields>picocli.CommandLine.(Option|Parameters|ArgGroup|Mixin|Spec|ParentCommand)</nullaway.fields>

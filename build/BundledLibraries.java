@@ -52,9 +52,9 @@ public final class BundledLibraries {
   private static final Map<String, String> IN_SCALAR =
       Map.of(
           "@scalar/api-reference", "@scalar/api-reference " + VERSION,
-          "vue", "const \\w+=\"(3\\.\\d+\\.\\d+)\";let",
-          "highlight.js", "versionString=\"" + VERSION + "\"",
-          "fuse.js", "\\.version=\"" + VERSION + "\",\\w+\\.createIndex");
+          "vue", "=`(3\\.\\d+\\.\\d+)`}\\)\\);function",
+          "highlight.js", "Object\\.isFrozen\\(e\\)\\?\\w+\\(e\\):e}var \\w+=`" + VERSION + "`",
+          "fuse.js", "\\.version=`" + VERSION + "`,\\w+\\.createIndex");
 
   /** The components by their {@code bom-ref}. */
   private final Map<String, ObjectNode> components = new TreeMap<>();

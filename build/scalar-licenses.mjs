@@ -3,7 +3,7 @@
 //
 //   node build/scalar-licenses.mjs
 //
-// The npm package @scalar/api-reference has the same bundle, and a list of the modules in it. Each library's own package has its license.
+// The npm package @scalar/api-reference has the same bundle. It does not say which of its dependencies are in it, so this lists them all.
 import assert from 'node:assert';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,8 +14,8 @@ const BUNDLE = 'console/target/classes/io/ottla/reference/scalar.js';
 const OUTPUT = 'console/src/main/resources/io/ottla/reference/scalar.LICENSE.txt';
 const RULE = '-'.repeat(80);
 
-/** Scalar's own packages contain styles and icons from these, so the list of modules lacks them and their exact versions. */
-const COMPILED_IN = ['tailwindcss@4', '@phosphor-icons/core@2'];
+/** Scalar's own packages contain styles from this, so its dependencies lack it and its exact version. */
+const COMPILED_IN = ['tailwindcss@4'];
 
 const scratch = mkdtempSync(join(tmpdir(), 'scalar-licenses-'));
 process.on('exit', () => rmSync(scratch, { recursive: true }));
@@ -32,10 +32,14 @@ function download(packages) {
   });
 }
 
-/** Returns NAME@VERSION of the libraries in the bundle. Their modules have paths such as `.pnpm/@vue+shared@3.5.26/node_modules/…`. */
-function bundledLibraries(browserDirectory) {
-  const matches = readJson(join(browserDirectory, 'webpack-stats.json')).modules.map(({ name }) => name.match(/\.pnpm\/(@?[^@]+@[^_/]+)/));
-  return [...new Set(matches.filter(Boolean).map((match) => match[1].replace('+', '/')))].sort();
+/** Installs Scalar as on the day of its release, and returns the directories of the other authors' packages that it depends on. */
+function installDependencies(version) {
+  const npm = (...words) => execFileSync('npm', words, { cwd: scratch, encoding: 'utf8' });
+  const releasedAt = JSON.parse(npm('view', '@scalar/api-reference', 'time', '--json'))[version];
+  const before = new Date(Date.parse(releasedAt) + 3_600_000).toISOString();
+  npm('install', '--silent', '--ignore-scripts', '--no-audit', '--omit=peer', '--omit=optional', `--before=${before}`, `@scalar/api-reference@${version}`);
+  const packages = JSON.parse(npm('query', ':not(:root)')).filter(({ name }) => !/^@(scalar|types)\//.test(name) || name === '@scalar/typebox');
+  return [...new Map(packages.map(({ pkgid, path }) => [pkgid, path]))].sort().map(([, path]) => path);
 }
 
 /** Returns the line that names a package, and the text of its license and notice files. */
@@ -53,12 +57,13 @@ function describe(directory) {
 
 const bundle = readFileSync(BUNDLE);
 const [, version] = bundle.toString().match(/@scalar\/api-reference (\S+)/);
-const browserDirectory = join(download([`@scalar/api-reference@${version}`])[0], 'dist/browser');
+const dependencies = installDependencies(version);
+const browserDirectory = join(scratch, 'node_modules/@scalar/api-reference/dist/browser');
 assert(bundle.equals(readFileSync(join(browserDirectory, 'standalone.js'))), 'the npm package has another bundle');
 
 // Texts that differ only in spacing are printed once.
 const sections = new Map();
-for (const { title, text } of download([...bundledLibraries(browserDirectory), ...COMPILED_IN]).map(describe)) {
+for (const { title, text } of [...dependencies, ...download(COMPILED_IN)].map(describe)) {
   const key = text.replace(/\s/g, '');
   sections.set(key, { titles: [...(sections.get(key)?.titles ?? []), title], text });
 }

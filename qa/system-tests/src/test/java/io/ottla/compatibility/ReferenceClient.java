@@ -97,7 +97,7 @@ public record ReferenceClient(String name, List<String> command) {
 
   /** Returns a Kafka Connect worker, given the simple name of its main class. */
   static ReferenceClient kafkaConnect(String workerClass) {
-    return kafkaClass("4.3.1", "org.apache.kafka.connect.cli." + workerClass);
+    return kafkaClass("4.4.0", "org.apache.kafka.connect.cli." + workerClass);
   }
 
   /** Returns the directory from which Kafka Connect workers load connectors. */
