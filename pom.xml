@@ -86,8 +86,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <checkstyle.version>14.6.0</checkstyle.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <!-- The toolchain's Java; see also the profile `own-jdk`. -->
-    <java.command>java</java.command>
+    <java.command>${java.home}/bin/java</java.command>
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->
     <jvm.flags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
     <!-- Sized so that class loading and JIT compilation trigger no full GC, as in `.mvn/jvm.config`. The huge pages flag is Linux-only. -->
@@ -133,6 +132,7 @@
         <version>${ratis.version}</version>
         <exclusions><exclusion><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId></exclusion></exclusions>
       </dependency>
+      <!-- The release that Ratis' generated Protobuf classes were built with. -->
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-thirdparty-misc</artifactId><version>1.1.0</version></dependency>
 
       <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-bom</artifactId><version>${jetty.version}</version><type>pom</type><scope>import</scope></dependency>
@@ -306,26 +306,12 @@
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
                 <requireJavaVersion><version>[17,)</version></requireJavaVersion>
               </rules>
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-          </execution>
-        </executions>
-        <configuration>
-          <version>[25,26)</version>
-          <discoverToolchains>true</discoverToolchains>
-        </configuration>
       </plugin>
     </plugins>
   </build>
@@ -481,12 +467,30 @@
       </properties>
     </profile>
     <profile>
-      <!-- A Maven that runs on Java 25 selects no toolchain. The `java` on the PATH may still be an older one. -->
-      <id>own-jdk</id>
-      <activation><jdk>[25,26)</jdk></activation>
+      <!-- A Maven that runs on another Java than 25 finds a JDK 25, and builds with that. -->
+      <id>other-jdk</id>
+      <activation><jdk>!25</jdk></activation>
       <properties>
-        <java.command>${java.home}/bin/java</java.command>
+        <java.command>java</java.command>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-toolchains-plugin</artifactId>
+            <version>3.3.0</version>
+            <executions>
+              <execution>
+                <goals><goal>select-jdk-toolchain</goal></goals>
+              </execution>
+            </executions>
+            <configuration>
+              <version>[25,26)</version>
+              <discoverToolchains>true</discoverToolchains>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- `mvn verify -Pmerge` also runs the tests of the merge gate. -->

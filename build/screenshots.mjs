@@ -131,7 +131,7 @@ async function takeScreenshots(chromium) {
 }
 
 function installPlaywright(directory) {
-  execFileSync('npm', ['install', '--silent', '--no-audit', '--no-fund', '--prefix', directory, 'playwright-core@1.64.1']);
+  execFileSync('npm', ['install', '--silent', '--no-audit', '--no-fund', '--prefix', directory, 'playwright-core@1.66.1']);
   return createRequire(join(directory, 'package.json'))('playwright-core');
 }
 

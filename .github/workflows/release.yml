@@ -38,8 +38,7 @@ jobs:
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with: {distribution: temurin, java-version: "25"}
+      - uses: ./.github/actions/tools
       - name: Install Python's build tools
         run: sudo apt-get update && sudo apt-get install -y python3-build python3-setuptools python3-wheel
       - name: Build

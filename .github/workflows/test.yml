@@ -17,8 +17,8 @@ jobs:
       # The history tells the merge gate which files have changed.
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false, fetch-depth: 0}
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with: {distribution: temurin, java-version: "25", cache: maven}
+      - uses: ./.github/actions/tools
+        with: {cache: maven}
       - run: sudo apt-get update && sudo apt-get install -y python3-aiohttp python3-build python3-setuptools python3-venv python3-wheel
       - run: .ci/run
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
@@ -31,8 +31,8 @@ jobs:
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with: {distribution: temurin, java-version: "25", cache: maven}
+      - uses: ./.github/actions/tools
+        with: {cache: maven}
       - run: mvn -B -ntp verify
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()

@@ -14,12 +14,6 @@
   <name>Ottla client</name>
   <description>The Java client for the HTTP API: an idempotent producer, consumer groups and administration.</description>
 
-  <properties>
-    <!-- Applications may use an older Java release than the server. -->
-    <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
-  </properties>
-
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>

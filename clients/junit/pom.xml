@@ -14,11 +14,6 @@
   <name>Ottla JUnit extension</name>
   <description>Runs a temporary server during the tests of an application.</description>
 
-  <properties>
-    <!-- Applications may use an older Java release than the server. -->
-    <maven.compiler.release>17</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>

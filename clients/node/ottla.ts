@@ -1,4 +1,4 @@
-// A client for the Ottla HTTP API, for Node 20 and later. See docs/clients.md.
+// A client for the Ottla HTTP API, for Node 26 and later. See docs/clients.md.
 import { consume, transform, type Transformer } from './consumer.js';
 import type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 import type { Handler } from './handler.js';

@@ -79,8 +79,7 @@ export class TakeCombiner<T> {
 
   #openBatch(partition: string): Batch<T> {
     const finished: Lease[] = [];
-    let endLinger = () => {};
-    const lingered = new Promise<void>((resolve) => (endLinger = resolve));
+    const { promise: lingered, resolve: endLinger } = Promise.withResolvers<void>();
     const timer = setTimeout(endLinger, LINGER_MS);
     const response = lingered.then(() => {
       clearTimeout(timer);

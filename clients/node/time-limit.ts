@@ -1,7 +1,7 @@
 /** The time limit of one attempt. As on the server, it counts from when the attempt first had a limit. */
 export class TimeLimit {
-  #expire = () => {};
-  readonly exceeded = new Promise<'exceeded'>((resolve) => (this.#expire = () => resolve('exceeded')));
+  readonly #expiry = Promise.withResolvers<'exceeded'>();
+  readonly exceeded = this.#expiry.promise;
   #startedAtMs: number | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -10,6 +10,6 @@ export class TimeLimit {
     clearTimeout(this.#timer);
     if (!limitMs) return;
     this.#startedAtMs ??= performance.now();
-    this.#timer = setTimeout(this.#expire, Math.max(0, this.#startedAtMs + limitMs - performance.now()));
+    this.#timer = setTimeout(this.#expiry.resolve, Math.max(0, this.#startedAtMs + limitMs - performance.now()), 'exceeded');
   }
 }

@@ -59,12 +59,7 @@ public record ReferenceClient(String name, List<String> command) {
   /** Returns a Node.js script from this module's {@code clients} directory. */
   static ReferenceClient node(String program) {
     return new ReferenceClient(
-        program,
-        List.of(
-            "env",
-            "NODE_PATH=" + NODE_MODULES,
-            NODE_MODULES + "/node/bin/node",
-            scriptPath(program + ".js")));
+        program, List.of("env", "NODE_PATH=" + NODE_MODULES, "node", scriptPath(program + ".js")));
   }
 
   /** Returns the program that {@code qa/checks/clients} has built from {@code sarama.go}. */

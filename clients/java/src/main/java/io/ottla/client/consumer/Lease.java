@@ -55,7 +55,7 @@ final class Lease implements Job.Claim {
 
   @Override
   public void onLost(Runnable action) {
-    var unused =
+    var _ =
         lost.thenRun(action)
             .exceptionally(failure -> {
               queue.warnings().accept("The action for a lost lease failed: " + label, failure);

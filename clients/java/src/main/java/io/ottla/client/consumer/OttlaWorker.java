@@ -287,7 +287,7 @@ public final class OttlaWorker implements AutoCloseable {
             .whenComplete((result, thrown) -> close());
     executor.execute(() -> endPollsOnceClosed(takes));
     InterruptedException interrupt = awaitHandlers(loops);
-    var unused = executor.schedule(transport::abort, stopTimeout.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = executor.schedule(transport::abort, stopTimeout.toNanos(), TimeUnit.NANOSECONDS);
     Throwable failure =
         ended.handle((result, thrown) -> thrown == null ? null : thrown.getCause()).join();
     if (interrupt != null) {

@@ -140,35 +140,34 @@ public final class Json {
   }
 
   private static void write(JsonGenerator generator, @Nullable Object value) {
-    if (value == null) {
-      generator.writeNull();
-    } else if (value instanceof Optional<?> optional) {
-      write(generator, optional.orElse(null));
-    } else if (value instanceof Verbatim verbatim) {
-      generator.writeRawValue(verbatim.text());
-    } else if (value instanceof Map<?, ?> members) {
-      generator.writeStartObject();
-      for (Map.Entry<?, ?> member : members.entrySet()) {
-        generator.writeName(String.valueOf(member.getKey()));
-        write(generator, member.getValue());
+    switch (value) {
+      case null -> generator.writeNull();
+      case Optional<?> optional -> write(generator, optional.orElse(null));
+      case Verbatim verbatim -> generator.writeRawValue(verbatim.text());
+      case Map<?, ?> members -> {
+        generator.writeStartObject();
+        for (Map.Entry<?, ?> member : members.entrySet()) {
+          generator.writeName(String.valueOf(member.getKey()));
+          write(generator, member.getValue());
+        }
+        generator.writeEndObject();
       }
-      generator.writeEndObject();
-    } else if (value instanceof Iterable<?> elements) {
-      generator.writeStartArray();
-      for (Object element : elements) {
-        write(generator, element);
+      case Iterable<?> elements -> {
+        generator.writeStartArray();
+        for (Object element : elements) {
+          write(generator, element);
+        }
+        generator.writeEndArray();
       }
-      generator.writeEndArray();
-    } else if (value instanceof Boolean bool) {
-      generator.writeBoolean(bool);
-    } else if (value instanceof Number number) {
-      if ((number instanceof Double || number instanceof Float)
-          && !Double.isFinite(number.doubleValue())) {
-        throw new IllegalArgumentException(number + " cannot be sent as JSON");
+      case Boolean bool -> generator.writeBoolean(bool);
+      case Number number -> {
+        if ((number instanceof Double || number instanceof Float)
+            && !Double.isFinite(number.doubleValue())) {
+          throw new IllegalArgumentException(number + " cannot be sent as JSON");
+        }
+        generator.writeNumber(number.toString());
       }
-      generator.writeNumber(number.toString());
-    } else {
-      generator.writeString(value.toString());
+      default -> generator.writeString(value.toString());
     }
   }
 }

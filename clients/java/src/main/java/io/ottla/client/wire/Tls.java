@@ -2,7 +2,6 @@ package io.ottla.client.wire;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -75,11 +74,7 @@ final class Tls {
 
   private static Certificate[] readCertificates(Path file)
       throws IOException, CertificateException {
-    // Java 17 cannot parse a PEM block that follows a UTF-8 byte order mark.
-    String text =
-        Files.readString(file, StandardCharsets.ISO_8859_1)
-            .replace("\u00EF\u00BB\u00BF-----", "-----");
-    try (InputStream in = new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1))) {
+    try (InputStream in = Files.newInputStream(file)) {
       var certificates = CertificateFactory.getInstance("X.509").generateCertificates(in);
       if (certificates.isEmpty()) {
         throw unusable("No certificate found in " + file + ".");

@@ -589,32 +589,21 @@ public final class Transport implements AutoCloseable {
   }
 
   /**
-   * Aborts all requests, and waits up to 500 ms for them to end. On Java 21 and later, this also
-   * stops the HTTP client's selector thread, which would otherwise delay JVM exit by 300 ms.
+   * Aborts all requests, and waits up to 500 ms for them to end. This also stops the HTTP client's
+   * selector thread, which would otherwise delay JVM exit by 300 ms.
    */
   @Override
   public void close() {
     abort();
     List<HttpClient> clients = List.of(shortTimeoutClient, longTimeoutClient);
-    if (longTimeoutClient instanceof AutoCloseable) {
-      Thread closer =
-          daemonThreadFactory("ottla-http-close")
-              .newThread(() -> clients.forEach(Transport::close));
-      closer.start();
-      try {
-        closer.join(CLOSE_TIMEOUT.toMillis());
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
+    Thread closer =
+        daemonThreadFactory("ottla-http-close").newThread(() -> clients.forEach(HttpClient::close));
+    closer.start();
+    try {
+      closer.join(CLOSE_TIMEOUT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
     executor.shutdown();
-  }
-
-  private static void close(HttpClient client) {
-    try {
-      ((AutoCloseable) client).close();
-    } catch (Exception e) {
-      throw new IllegalStateException(e); // HttpClient.close() has no checked exceptions
-    }
   }
 }
