@@ -38,7 +38,7 @@ function installDependencies(version) {
   const releasedAt = JSON.parse(npm('view', '@scalar/api-reference', 'time', '--json'))[version];
   const before = new Date(Date.parse(releasedAt) + 3_600_000).toISOString();
   npm('install', '--silent', '--ignore-scripts', '--no-audit', '--omit=peer', '--omit=optional', `--before=${before}`, `@scalar/api-reference@${version}`);
-  const packages = JSON.parse(npm('query', ':not(:root)')).filter(({ name }) => !/^@(scalar|types)\//.test(name) || name === '@scalar/typebox');
+  const packages = JSON.parse(npm('query', ':root *')).filter(({ name }) => !/^@(scalar|types)\//.test(name) || name === '@scalar/typebox');
   return [...new Map(packages.map(({ pkgid, path }) => [pkgid, path]))].sort().map(([, path]) => path);
 }
 
