@@ -78,6 +78,7 @@ Scalar.createApiReference('#app', {
   withDefaultFonts: false,
   telemetry: false,
   agent: { disabled: true },
+  mcp: { disabled: true },
   hideClientButton: true,
   showDeveloperTools: 'never',
 });

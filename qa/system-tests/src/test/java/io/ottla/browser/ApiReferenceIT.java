@@ -41,19 +41,21 @@ class ApiReferenceIT {
                     + ".*Commit offsets.*Clusters",
                 Pattern.DOTALL));
     assertThat(page.locator("body")).containsText("/events?topic=liked");
+    assertThat(page.locator("aside").first()).not().containsText("Generate MCP");
 
-    tryExample("post /cluster", "201 Created");
-    tryExample("post /topic", "201 Created");
-    tryExample("post /events", "201 Created");
-    tryExample("get /events", "200 OK");
-    tryExample("post /offset", "200 OK");
+    tryExample("Create a cluster", "post /cluster", "201 Created");
+    tryExample("Create a topic", "post /topic", "201 Created");
+    tryExample("Publish events", "post /events", "201 Created");
+    tryExample("Read events", "get /events", "200 OK");
+    tryExample("Commit offsets", "post /offset", "200 OK");
 
     assertThat(
             console.api().get("/offset?consumer_id=1").expect(200).findValuesAsString("committed"))
         .contains("1");
   }
 
-  private void tryExample(String request, String expectedStatus) {
+  private void tryExample(String title, String request, String expectedStatus) {
+    page.locator("aside").getByText(title).first().click(); // only what is in view is rendered
     page.locator("button:has-text('Test Request'):has-text('" + request + "')").first().click();
     page.waitForResponse(
         response -> response.url().contains(request.substring(request.indexOf('/'))),

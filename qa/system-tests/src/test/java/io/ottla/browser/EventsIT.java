@@ -319,6 +319,7 @@ class EventsIT {
           .contains("'" + proxyUrl + "events'");
       page.keyboard().press("Escape");
       page.navigate(proxyUrl + "docs");
+      page.locator("aside").getByText("Read events").first().click();
       page.locator("button:has-text('Test Request'):has-text('get /events')").first().click();
       page.locator("button:has-text('Send Request')").first().click();
       assertThat(page.getByText("200 OK")).isVisible();
