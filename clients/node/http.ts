@@ -1,6 +1,7 @@
 // Single HTTP requests. Node's `fetch` ignores proxies, and cannot abort a connection that is being opened, so Node uses `node:http`.
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { schedule } from './deadline.js';
 
 export type HttpRequest = { method: string; headers: Record<string, string>; body?: string; signal: AbortSignal };
 
@@ -56,7 +57,7 @@ async function createSender(proxy: URL | undefined): Promise<Sender> {
     createConnection({ host, servername, tunnel }: TunnelOptions, done: (error: Error | null, socket?: Duplex) => void) {
       const { authority, signal } = tunnel!;
       openTunnel(openAtProxy(authority, { method: 'CONNECT', path: authority, signal }))
-        .then((socket) => tls.connect({ socket, host: host!, servername }))
+        .then((socket) => awaitHandshake(tls.connect({ socket, host: host!, servername }), signal))
         .then((socket) => done(null, socket), done);
     },
   });
@@ -73,7 +74,7 @@ async function exchange(request: ClientRequest, body: string | undefined): Promi
   if (body !== undefined) request.setHeader('Content-Length', Buffer.byteLength(body));
   request.setHeader('Accept-Encoding', 'gzip');
   request.once('socket', (socket) => {
-    if (!request.reusedSocket) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', startConnectTimer(request));
+    if (socket.connecting) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', startConnectTimer(request));
   });
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     // Node reports no error if it closes the connection because of a status 101.
@@ -104,6 +105,13 @@ function openTunnel(request: ClientRequest): Promise<Duplex> {
     });
     request.end();
   });
+}
+
+/** Node fails a request that gets a connected socket with unread bytes, as it may have during a handshake. */
+function awaitHandshake(socket: Duplex, signal: AbortSignal): Promise<Duplex> {
+  const { promise, resolve, reject } = Promise.withResolvers<Duplex>();
+  socket.once('secureConnect', () => resolve(socket)).once('error', reject);
+  return promise.finally(schedule(CONNECT_TIMEOUT_MS, signal, () => socket.destroy(notConnected('timed out while connecting'))));
 }
 
 /** Returns a function that stops the timer. It also stops when the request ends. */

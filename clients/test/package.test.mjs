@@ -104,7 +104,17 @@ test('tinyproxy forwards http, and tunnels https', { timeout }, async (t) => {
   start(t, ['tinyproxy', '-d', '-c', 'proxy/tinyproxy.conf']);
   await until(() => once(connect(port, '127.0.0.1').end(), 'connect'));
   const script = `
+    import tls from 'node:tls';
+    import { syncBuiltinESMExports } from 'node:module';
     import { Ottla } from 'ottla';
+    // Lets the server's first reply arrive before the client goes on, as it can on a busy machine.
+    const { connect } = tls;
+    tls.connect = (...options) => {
+      const socket = connect(...options);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+      return socket;
+    };
+    syncBuiltinESMExports();
     for (const url of ${JSON.stringify(urls)}) {
       const describe = (error) => console.log(error.code, error.message);
       await new Ottla(url).request('POST', '/events', {}).then((response) => console.log(response.cluster), describe);
