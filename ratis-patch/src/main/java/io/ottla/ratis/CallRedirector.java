@@ -14,22 +14,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 
 /**
- * Makes released classes of Ratis call static methods of this module in four places, and changes
+ * Makes released classes of Ratis call static methods of this module in a few places, and changes
  * nothing else. Maven runs it after compiling this module. Not thread-safe.
  */
 public final class CallRedirector {
   private static final ClassDesc GATE = ClassDesc.of("org.apache.ratis.server.impl.ElectionGate");
   private static final ClassDesc BUFFERS = ClassDesc.of("org.apache.ratis.util.JournalBuffers");
-  private static final ClassDesc CONFIGURATION =
-      ClassDesc.of("org.apache.ratis.server.impl.ConfigurationFile");
+  private static final ClassDesc NO_FILES =
+      ClassDesc.of("org.apache.ratis.server.impl.NoConfigurationFiles");
   private static final String ORIGINAL_SUFFIX = ".orig";
 
   /**
-   * Replaces the call of {@code callee} in the method {@code caller}. The new method gets the same
+   * Replaces the calls of {@code callee} in the method {@code caller}. The new method gets the same
    * arguments, preceded by the receiver if there is one.
    */
   private record Redirect(String caller, String callee, ClassDesc newOwner, String newName) {}
@@ -45,7 +44,7 @@ public final class CallRedirector {
    * Writes the changed class files next to their originals.
    *
    * @param arguments the directory of the module's classes
-   * @throws IllegalStateException unless each call occurs exactly once
+   * @throws IllegalStateException if a call does not occur
    */
   public static void main(String[] arguments) throws IOException {
     Path server = Path.of(arguments[0], "org/apache/ratis/server");
@@ -53,11 +52,16 @@ public final class CallRedirector {
             new Redirect("roleChangeChecking", "RaftServerImpl.isRunning", GATE, "allowsElection"))
         .rewrite(server.resolve("impl"), "FollowerState");
     new CallRedirector(
+            new Redirect("initialize", "RaftStorageImpl.readRaftConfiguration", NO_FILES, "read"),
+            new Redirect(
+                "initialize", "RaftStorageImpl.readBootstrapConfiguration", NO_FILES, "read"),
+            new Redirect(
+                "initialize", "RaftStorageImpl.writeBootstrapConfiguration", NO_FILES, "write"),
             new Redirect(
                 "writeRaftConfiguration",
                 "RaftStorageImpl.writeRaftConfiguration",
-                CONFIGURATION,
-                "writeOrWarn"))
+                NO_FILES,
+                "write"))
         .rewrite(server.resolve("impl"), "ServerState");
     new CallRedirector(
             new Redirect("<init>", "ByteBuffer.allocateDirect", BUFFERS, "allocate"),
@@ -78,11 +82,10 @@ public final class CallRedirector {
       }
     }
     for (Redirect redirect : redirects) {
-      int calls = Collections.frequency(applied, redirect);
-      if (calls != 1) {
+      if (!applied.contains(redirect)) {
         throw new IllegalStateException(
-            "expected one call of %s in %s, but found %s. Run mvn clean, or see docs/internals/ratis.md."
-                .formatted(redirect.callee(), className, calls));
+            "found no call of %s in %s. Run mvn clean, or see docs/internals/ratis.md."
+                .formatted(redirect.callee(), className));
       }
     }
   }

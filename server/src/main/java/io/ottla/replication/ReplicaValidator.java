@@ -16,8 +16,6 @@ import io.ottla.replication.transport.VoteGuard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,19 +146,14 @@ public final class ReplicaValidator {
   }
 
   /**
-   * Repairs the replica's vote and configuration files. A rebuilt replica retains its vote unless
-   * the vote file cannot be trusted.
+   * Repairs the replica's vote file. A rebuilt replica retains its vote unless the vote file cannot
+   * be trusted.
    */
   void repairRaftMetadata(GroupSpec spec, TermIndex lastEntry) throws IOException {
     ReplicaFiles files = new ReplicaFiles(config.directory(), spec);
     AckWatermark watermark = watermarks.forGroup(spec.id()).orElse(AckWatermark.EMPTY);
     long latestTerm = Math.max(lastEntry.getTerm(), voteGuard.highestTerm(spec.number()));
     VoteFile.repair(disk, files.journal(), watermark, latestTerm);
-    Set<String> members =
-        spec.memberBrokerIds().stream()
-            .map(id -> config.network().peerId(id).toString())
-            .collect(Collectors.toSet());
-    VoteFile.repairConfiguration(disk, files.journal(), members, lastEntry.getIndex());
     disk.createDirectories(files.raftGroup().resolve("sm"));
   }
 }

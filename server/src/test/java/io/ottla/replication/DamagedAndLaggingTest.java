@@ -257,15 +257,14 @@ class DamagedAndLaggingTest {
   private List<String> injectRandomFaults(ReplicaDamage damage) throws IOException {
     List<String> faults = new ArrayList<>();
     for (int remaining = 1 + random.nextInt(3); remaining > 0; remaining--) {
-      switch (random.nextInt(7)) {
+      switch (random.nextInt(6)) {
         case 0 -> faults.add(ReplicaDamage.damageRandomly(damage.ackWatermarkFile(), random));
         case 1 -> faults.add(ReplicaDamage.damageRandomly(damage.voteFile(), random));
-        case 2 -> faults.add(ReplicaDamage.damageRandomly(damage.configurationFile(), random));
-        case 3 -> {
+        case 2 -> {
           damage.zeroTail(1 + random.nextInt(5_000));
           faults.add("zeroed tail");
         }
-        case 4 -> {
+        case 3 -> {
           damage.deleteJournalFiles();
           faults.add("deleted all journal files");
         }

@@ -95,30 +95,6 @@ class InPlaceRepairTest {
   }
 
   @Test
-  void repairsDamagedConfigurationFile() throws Exception {
-    try (TestCluster cluster = startCluster(3)) {
-      assertRepairedWithoutRebuild(cluster, new ReplicaDamage(cluster, 2).configurationFile());
-    }
-  }
-
-  @Test
-  void replacesDamagedBootstrapConfiguration() throws Exception {
-    try (TestCluster cluster = startCluster(1)) {
-      write(cluster, 1);
-      cluster.stop(1);
-      Path configuration = new ReplicaDamage(cluster, 1).configurationFile();
-      Files.delete(configuration);
-      Files.writeString(configuration.resolveSibling("raft-meta.bootstrap"), "damaged");
-
-      cluster.startConcurrently(List.of(1));
-
-      cluster.awaitLeader(1);
-      assertThat(cluster.state(1, 1).payloads()).containsExactlyElementsOf(acked);
-      assertThat(cluster.failures).isEmpty();
-    }
-  }
-
-  @Test
   void singleReplicaSurvivesJournalDamageCoveredByCheckpoint() throws Exception {
     try (TestCluster cluster = startCluster(1)) {
       for (int round = 0; round < 8; round++) {

@@ -34,10 +34,6 @@ final class ReplicaDamage {
     return files.journal().resolve("raft-meta");
   }
 
-  Path configurationFile() {
-    return files.journal().resolve("raft-meta.conf");
-  }
-
   List<Path> journalFiles() throws IOException {
     try (var paths = Files.list(journalDirectory())) {
       return paths

@@ -16,9 +16,7 @@ public record ReplicaFiles(Path brokerDirectory, GroupSpec spec) {
     return raft(brokerDirectory).resolve(spec.id().toString());
   }
 
-  /**
-   * Returns the directory containing {@code log_*}, {@code raft-meta} and {@code raft-meta.conf}.
-   */
+  /** Returns the directory containing {@code log_*} and {@code raft-meta}. */
   public Path journal() {
     return raftGroup().resolve("current");
   }

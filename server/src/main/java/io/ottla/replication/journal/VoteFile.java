@@ -6,16 +6,10 @@ import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Properties;
-import java.util.Set;
 import java.util.zip.CRC32C;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
-import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,8 +24,6 @@ import org.slf4j.LoggerFactory;
 public final class VoteFile {
   private static final Logger LOG = LoggerFactory.getLogger(VoteFile.class);
   public static final String NAME = "raft-meta";
-  private static final String CONFIGURATION_NAME = "raft-meta.conf";
-  private static final String BOOTSTRAP_NAME = "raft-meta.bootstrap";
 
   /**
    * Maximum by which the file's term may exceed all known terms. A higher term indicates
@@ -124,42 +116,5 @@ public final class VoteFile {
   public static void writeUnvoted(Disk disk, Path journal, long term) throws IOException {
     disk.writeDurably(
         journal.resolve(NAME), ("term=" + term + "\nvotedFor=\n").getBytes(StandardCharsets.UTF_8));
-  }
-
-  /**
-   * Quarantines the configuration file unless it lists exactly the given members with equal
-   * priorities. A group's configuration never changes, so any difference indicates corruption.
-   * Deletes the bootstrap configuration, which Ratis writes anew, but fails on if it is corrupt.
-   *
-   * @param lastIndex the last journal index, which the index of the configuration entry must not
-   *     exceed
-   */
-  public static void repairConfiguration(
-      Disk disk, Path journal, Set<String> members, long lastIndex) throws IOException {
-    disk.delete(journal.resolve(BOOTSTRAP_NAME));
-    Path path = journal.resolve(CONFIGURATION_NAME);
-    if (!disk.exists(path)) {
-      return;
-    }
-    Set<String> configuredMembers = new HashSet<>();
-    try {
-      LogEntryProto entry = LogEntryProto.parseFrom(disk.readAll(path));
-      RaftConfigurationProto configuration = entry.getConfigurationEntry();
-      boolean hasOnlyCurrentVoters =
-          configuration.getOldPeersCount() == 0 && configuration.getListenersCount() == 0;
-      if (hasOnlyCurrentVoters && entry.getIndex() <= lastIndex) {
-        for (RaftPeerProto peer : configuration.getPeersList()) {
-          configuredMembers.add(peer.getPriority() == 0 ? peer.getId().toStringUtf8() : "");
-        }
-      }
-    } catch (InvalidProtocolBufferException e) {
-      configuredMembers.clear();
-    }
-    if (!configuredMembers.equals(members)) {
-      Path quarantinePath = path.resolveSibling(CONFIGURATION_NAME + ".damaged");
-      LOG.warn("quarantining corrupt raft-meta.conf: path={} to={}", path, quarantinePath);
-      disk.rename(path, quarantinePath);
-      disk.forceDirectory(journal);
-    }
   }
 }

@@ -39,7 +39,7 @@ class VoteWriteFailureTest {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       assertThat(publish(deployment, HangTimeout.DURATION)).isInstanceOf(ServiceResult.Ok.class);
-      List<Path> blockers = blockWrites("raft-meta");
+      List<Path> blockers = blockVoteWrites();
 
       new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
       await()
@@ -55,21 +55,6 @@ class VoteWriteFailureTest {
     }
   }
 
-  @Test
-  void electsLeaderWhileTheConfigurationCannotBePersisted() throws IOException {
-    try (var deployment = TestDeployment.open(data)) {
-      deployment.createCluster("c1", 3);
-      deployment.createTopic("t", 3);
-      assertThat(publish(deployment, HangTimeout.DURATION)).isInstanceOf(ServiceResult.Ok.class);
-      blockWrites("raft-meta.conf");
-
-      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
-
-      await().until(() -> publish(deployment, HangTimeout.DURATION) instanceof ServiceResult.Ok<?>);
-      assertThat(runningBrokers(deployment)).isEqualTo(2);
-    }
-  }
-
   private static long runningBrokers(TestDeployment deployment) {
     return deployment.deployment().onlineClusters().getFirst().brokers().stream()
         .filter(broker -> broker.state() == BrokerState.RUNNING)
@@ -77,16 +62,16 @@ class VoteWriteFailureTest {
   }
 
   /**
-   * Makes the writes of a file fail by creating directories at its temporary paths. Returns those
-   * directories.
+   * Makes vote writes fail by creating directories at the paths of their temporary files. Returns
+   * those directories.
    */
-  private List<Path> blockWrites(String file) throws IOException {
+  private List<Path> blockVoteWrites() throws IOException {
     List<Path> blockers = new ArrayList<>();
     for (int broker = 1; broker <= 3; broker++) {
       try (Stream<Path> groups = Files.list(data.resolve("c1/broker-" + broker + "/raft"))) {
         for (Path group : groups.toList()) {
           if (Files.exists(group.resolve("current/raft-meta"))) {
-            blockers.add(Files.createDirectory(group.resolve("current/" + file + ".tmp")));
+            blockers.add(Files.createDirectory(group.resolve("current/raft-meta.tmp")));
           }
         }
       }

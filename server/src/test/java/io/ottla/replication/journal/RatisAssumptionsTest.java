@@ -178,8 +178,7 @@ class RatisAssumptionsTest {
   }
 
   @Test
-  void leaderCommitsWhatItsAppenderReportsAndStoresTheConfigurationEntry(@TempDir Path directory)
-      throws Exception {
+  void leaderCommitsWhatItsAppenderReports(@TempDir Path directory) throws Exception {
     try (var replica = new BareReplica(directory, new BaseStateMachine())) {
       replica.elect();
       RaftLog journal = replica.division.getRaftLog();
@@ -194,8 +193,6 @@ class RatisAssumptionsTest {
       await().until(() -> replica.division.getInfo().isLeaderReady());
       await().until(() -> replica.appenderCalls.contains("notifyLogAppender"));
       assertThat(journal.getLastCommittedIndex()).isEqualTo(1);
-      assertThat(replica.journal.resolve("raft-meta.conf"))
-          .hasBinaryContent(journal.get(1).toByteArray());
       assertThat(replica.division).isInstanceOf(RaftClientAsynchronousProtocol.class);
 
       replica.leaderState.onFollowerTerm(replica.follower, 3);

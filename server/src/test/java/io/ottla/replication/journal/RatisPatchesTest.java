@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -187,6 +188,22 @@ class RatisPatchesTest {
 
       await().until(() -> replica.division.getInfo().getLastAppliedIndex() == 0);
       assertThat(replica.division.getInfo().isAlive()).isTrue();
+    }
+  }
+
+  @Test
+  void patchedReplicaNeitherWritesNorReadsConfigurationFiles(@TempDir Path directory)
+      throws Exception {
+    Path journal;
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      journal = replica.journal;
+    }
+    for (String name : List.of("raft-meta.conf", "raft-meta.bootstrap")) {
+      Files.writeString(journal.resolve(name), "corrupt", StandardOpenOption.CREATE_NEW);
+    }
+
+    try (var restarted = new BareReplica(directory, new BaseStateMachine())) {
+      assertThat(restarted.division.getRaftConf().getCurrentPeers()).hasSize(2);
     }
   }
 
