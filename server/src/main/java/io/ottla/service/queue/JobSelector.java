@@ -86,17 +86,21 @@ public sealed interface JobSelector {
           || contains(ErrorGroup.mask(lastError), error.get());
     }
 
-    /** A match cannot end within a number, so that "exit code 1" does not select exit code 137. */
+    /** A match cannot split a number, so that "exit code 1" does not select exit code 137. */
     private static boolean contains(String text, String part) {
       for (int start = text.indexOf(part); start >= 0; start = text.indexOf(part, start + 1)) {
-        int end = start + part.length();
-        if (end == text.length()
-            || !Character.isDigit(text.charAt(end))
-            || !Character.isDigit(text.charAt(end - 1))) {
+        if (!isWithinNumber(text, start) && !isWithinNumber(text, start + part.length())) {
           return true;
         }
       }
       return false;
+    }
+
+    private static boolean isWithinNumber(String text, int index) {
+      return index > 0
+          && index < text.length()
+          && Character.isDigit(text.charAt(index - 1))
+          && Character.isDigit(text.charAt(index));
     }
 
     /** Returns whether a condition depends on the event, and not only on the queue's state. */

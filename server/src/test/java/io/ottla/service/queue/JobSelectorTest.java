@@ -15,9 +15,11 @@ class JobSelectorTest {
     "exit code 1, exit code 13 after exit code 1, true",
     "'exit code ', exit code 137, true",
     "order <n> is, order 17 is missing, true",
+    "500, order 1500, false",
+    "500, 500 from the server, true",
     "timeout, Timeout, false"
   })
-  void errorIsMatchedUpToTheEndOfANumber(String condition, String lastError, boolean expected) {
+  void errorMatchesOnlyWholeNumbers(String condition, String lastError, boolean expected) {
     var selector =
         new JobSelector.Matching(
             Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(condition));
