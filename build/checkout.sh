@@ -71,7 +71,7 @@ run_maven() {
 build() {
   local jdk=$1 started=$SECONDS log_file=$root/target/ottla-build.log program code=0
   command -v mvn >/dev/null ||
-    fail "building Ottla requires Maven. Install it (apt install maven, dnf install maven, brew install maven) and try again."
+    fail "building Ottla requires Maven 3.10 or later, which may be newer than your system's package. Install it and try again."
   log "building the server and all commands. This takes about a minute, and longer if Maven has to download libraries."
   # Unlink the old jars instead of overwriting them, because a running server may have them open.
   for program in "${programs[@]}"; do
