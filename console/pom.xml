@@ -19,6 +19,7 @@
         <directory>src/main/resources</directory>
       </resource>
       <!-- Unmodified files of npm packages. The SBOM takes the version from the directory's name. -->
+      <!-- Preact 11 has no classic script, which `Bundle` needs. -->
       <resource>
         <directory>src/main/vendor/preact-10.29.8</directory>
         <targetPath>io/ottla/console</targetPath>

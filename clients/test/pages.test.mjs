@@ -75,7 +75,7 @@ test('the pages', async (suite) => {
 
   await it('the TypeScript tour has types, and runs', async (t) => {
     writeFileSync('wrong.ts', "import { Ottla } from 'ottla';\n// @ts-expect-error\nnew Ottla('').publish('t', { partition: '1' });");
-    await run(t, ['npx', 'tsc', '--strict', '--module', 'nodenext', '--target', 'es2022', extract('tour.ts', server), 'wrong.ts']);
+    await run(t, ['npx', 'tsc', '--strict', '--types', 'node', '--module', 'nodenext', '--target', 'es2022', extract('tour.ts', server), 'wrong.ts']);
     await tour(t, ['node', 'tour.js']);
   });
 
@@ -85,7 +85,7 @@ test('the pages', async (suite) => {
   });
 
   await it('the workers of the client guide have types, and send only the mail that was not cancelled', async (t) => {
-    await run(t, ['npx', 'tsc', '--strict', '--module', 'nodenext', '--target', 'es2022', extract('reminders.ts', server)]);
+    await run(t, ['npx', 'tsc', '--strict', '--types', 'node', '--module', 'nodenext', '--target', 'es2022', extract('reminders.ts', server)]);
     await run(t, ['python3', '-m', 'mypy', '--strict', extract('reminders.py', server)]);
     for (const command of [['node', 'reminders.js'], ['python3', 'reminders.py']]) {
       const program = start(t, command, env);

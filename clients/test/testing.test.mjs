@@ -150,5 +150,5 @@ test('the types of the Node helper accept both scopes', () => {
     await useServer(test);
     test(async (t) => console.log((await useServer(t, '--memory', '2GiB')).url));`,
   );
-  execFileSync('npx', ['tsc', '--strict', '--noEmit', '--module', 'nodenext', '--target', 'es2022', 'scopes.ts'], { stdio: 'inherit' });
+  execFileSync('npx', ['tsc', '--strict', '--types', 'node', '--noEmit', '--module', 'nodenext', '--target', 'es2022', 'scopes.ts'], { stdio: 'inherit' });
 });
