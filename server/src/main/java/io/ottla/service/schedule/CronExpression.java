@@ -56,8 +56,12 @@ record CronExpression(
   private static final CronParser PARSER =
       new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
 
-  /** Excludes the library's extensions, such as a step without a range. */
-  private static final Pattern FIELD = Pattern.compile("(?!/|.*,/)[-*/,0-9A-Za-z]+");
+  private static final String ELEMENT = "(\\*|\\p{Alnum}+(-\\p{Alnum}+)?)(/\\d+)?";
+
+  /**
+   * Excludes the library's extensions, and the malformed fields for which it has no clear error.
+   */
+  private static final Pattern FIELD = Pattern.compile(ELEMENT + "(," + ELEMENT + ")*");
 
   private static final LoadingCache<String, CronExpression> CACHE =
       Caffeine.newBuilder()
