@@ -11,6 +11,7 @@ import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Evaluates a queue's filter for one request. The readers of all partitions share an instance, and
@@ -47,13 +48,26 @@ final class JobMatcher {
 
   /** Returns whether a record matches. May block. */
   boolean matches(Filter filter, String topic, StoredRecord record) throws LeaderCallException {
+    return isMatch(filter, record, event -> filter.evaluate(new EventContent(topic, event)));
+  }
+
+  /** Like {@link #matches}, but false if the match depends on a part that cannot be decoded. */
+  boolean matchesDecoded(Filter filter, String topic, StoredRecord record)
+      throws LeaderCallException {
+    return isMatch(
+        filter, record, event -> filter.evaluateWithoutUndecodable(new EventContent(topic, event)));
+  }
+
+  private boolean isMatch(
+      Filter filter, StoredRecord record, Function<StoredRecord, Filter.Verdict> evaluation)
+      throws LeaderCallException {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     try {
       return decoder.decodeForFilter(
           record,
           filter.usesKey(),
           filter.usesValue(),
-          event -> filter.evaluate(new EventContent(topic, event)) == Filter.Verdict.MATCH);
+          event -> evaluation.apply(event) == Filter.Verdict.MATCH);
     } finally {
       throttle.release();
     }

@@ -9,6 +9,7 @@ import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.state.partition.LogOffsets;
+import io.ottla.state.queue.JobOutcome;
 import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
@@ -68,7 +69,18 @@ final class JobReader {
       return Optional.empty();
     }
     var event = new QueueEvent(partition, record, status.job().range());
-    return Optional.of(new Job(event, status.job().state(), status.history(), status.outcome()));
+    Optional<JobOutcome> outcome = status.outcome();
+    if (outcome.equals(Optional.of(JobOutcome.SUCCEEDED))
+        && mayBeSkipped(status.filter(), record)) {
+      outcome = Optional.of(JobOutcome.UNKNOWN);
+    }
+    return Optional.of(new Job(event, status.job().state(), status.history(), outcome));
+  }
+
+  /** The scan may have decoded a matching record with a schema that has since been deleted. */
+  private boolean mayBeSkipped(String filter, StoredRecord record) throws IOException {
+    return !filter.isEmpty()
+        && !matcher.matchesDecoded(Filter.compile(filter), partition.topic().name(), record);
   }
 
   /** Returns the state of the job at an offset, without reading its event. */

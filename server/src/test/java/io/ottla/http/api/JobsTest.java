@@ -1,10 +1,13 @@
 package io.ottla.http.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
@@ -255,6 +258,27 @@ class JobsTest {
     post("backfill", "").ok(200);
     post("ack", "'accept':" + take("skipped")).ok(200);
     assertThat(outcomesOf("id=skipped")).containsExactly("succeeded");
+  }
+
+  @Test
+  void aSkippedEventHasNotSucceededOnceItsSchemaIsDeleted() {
+    String subject = "/registry/c1/subjects/$-key";
+    int schemaId =
+        send("POST", subject + "/versions", "{'schema':'\\'string\\''}").ok(200).get("id").asInt();
+    create(",'filter':'key != \\'test\\''");
+    var key = ByteBuffer.allocate(10).put((byte) 0).putInt(schemaId).put("\10test".getBytes(UTF_8));
+    String keyField = "'key_base64':'" + Base64.getEncoder().encodeToString(key.array()) + "'";
+    send("POST", "/events?topic=$", "{'id':'skipped','value':1,'partition':0," + keyField + "}")
+        .ok(201);
+    publish("a", "");
+    post("ack", "'accept':" + take("a")).ok(200);
+    get("/jobs?id=skipped").problem(404, "job_not_found");
+
+    send("DELETE", subject, "").ok(200);
+    send("DELETE", subject + "?permanent=true", "").ok(200);
+
+    assertThat(outcomesOf("id=skipped")).containsExactly("unknown");
+    assertThat(outcomesOf("id=a")).containsExactly("succeeded");
   }
 
   /** If it were skipped, it would look like a success once its schema is registered. */
