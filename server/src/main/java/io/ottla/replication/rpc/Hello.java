@@ -27,8 +27,8 @@ record Hello(int minVersion, int maxVersion, String service) {
   /** Maximum body size, which bounds what is read from a peer before a valid hello. */
   static final int MAX_BODY_BYTES = 512;
 
-  static final int MIN_VERSION = 19;
-  static final int MAX_VERSION = 19;
+  static final int MIN_VERSION = 20;
+  static final int MAX_VERSION = 20;
 
   private static final int MAGIC = 0x4f545052;
   private static final int FIXED_BYTES = 8;

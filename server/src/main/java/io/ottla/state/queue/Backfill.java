@@ -55,7 +55,10 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
       return List.of();
     }
     state.filters = state.filters.afterBackfill(filter, end);
-    return events.offsets().stream().filter(offset -> offset >= from && offset < end).toList();
+    return events.offsets().stream()
+        .filter(offset -> offset >= from && offset < end)
+        .filter(offset -> !state.takenEarly.overlaps(offset, offset + 1))
+        .toList();
   }
 
   private static List<Long> takeUnmatched(QueueState state) {

@@ -10,7 +10,7 @@ package io.ottla.cluster.directory.identity;
  */
 public final class FormatVersion {
   /** The only version that this build reads and writes. */
-  public static final int CURRENT = 15;
+  public static final int CURRENT = 16;
 
   private FormatVersion() {}
 }

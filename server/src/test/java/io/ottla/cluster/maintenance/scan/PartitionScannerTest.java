@@ -20,7 +20,10 @@ import io.ottla.state.queue.ScanView.ScanCounts;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PartitionScannerTest {
   private static final long LIMIT_BYTES = 20_000;
@@ -108,6 +111,40 @@ class PartitionScannerTest {
     assertThat(partition.drain(1)).containsExactly(0L, 2L);
     partition.apply(1, backfill);
     assertThat(partition.drain(1)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "key == 'a'"})
+  void backfillOmitsAJobThatWasCancelledBeforeAFilterSkippedIt(String firstFilter)
+      throws IOException {
+    partition.open(1, firstFilter, false);
+    partition.publish("a", "a", "a");
+    partition.apply(1, new QueueCommand.ChangeJob(1, QueueState.NEVER, -1));
+
+    assertThat(backfillAfterWrongFilters(3)).containsExactly(0L, 2L);
+  }
+
+  @Test
+  void backfillOmitsAJobThatWasRescheduledAndAcceptedBeforeAFilterSkippedIt() throws IOException {
+    partition.open(1, "", false);
+    partition.publish("a", "a", "a");
+    partition.apply(1, new QueueCommand.ChangeJob(1, 0, -1));
+    partition.open(1, "key == 'typo'", false);
+    assertThat(partition.drain(1)).containsExactly(1L);
+
+    assertThat(backfillAfterWrongFilters(3)).containsExactly(0L, 2L);
+  }
+
+  /** Lets a filter skip all events of queue 1, and returns those that a backfill delivers. */
+  private List<Long> backfillAfterWrongFilters(long endOffset) throws IOException {
+    partition.open(1, "key == 'b'", false);
+    partition.open(1, "key == 'c'", false);
+    assertThat(partition.drain(1)).isEmpty();
+    partition.open(1, "key != 'b'", false);
+    partition.failOver(false);
+    var events = new Resend(LongStream.range(0, endOffset).boxed().toList());
+    partition.apply(1, new Backfill("key != 'b'", endOffset, events));
+    return partition.drain(1);
   }
 
   @Test

@@ -1,0 +1,21 @@
+package io.ottla.state.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.queue.DueIndex.Position;
+import io.ottla.state.queue.QueueState.Eviction;
+import org.junit.jupiter.api.Test;
+
+class BackfillTest {
+  @Test
+  void startsAfterTheCancelledJobsThatAnEvictionForgets() {
+    var state = new QueueState(new DeliveryCursor(0, 0, Position.START), 0);
+    state.cursor.excluded.add(DeliveryRange.unleased(5, 6, 0, 0));
+    state.onFilterChange();
+
+    assertThat(state.evict(Eviction.EARLIER_FILTERS, 0, 0)).isTrue();
+
+    assertThat(state.filters.backfillFrom("key == 'a'")).isEqualTo(6);
+    assertThat(state.heapBytes()).isEqualTo(state.changeBytes());
+  }
+}
