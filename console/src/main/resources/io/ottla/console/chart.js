@@ -92,7 +92,10 @@ function draw(container, data, latestProps, readout) {
       legend: { show: false },
       tzDate: (seconds) => (isInUtc() ? uPlot.tzDate(new Date(seconds * 1000), 'Etc/UTC') : new Date(seconds * 1000)),
       cursor: { y: false, drag: { x: Boolean(onPick), y: false, setScale: false }, ...(bars && { points: { show: false } }) },
-      scales: { y: { range: (_, _low, high) => [0, high > 0 ? high * 1.1 : 10] } },
+      scales: {
+        x: bars ? { range: (self, first, last) => [first, last + (self.data[0][1] - first || 1)] } : {}, // the last bar starts at `last`
+        y: { range: (_, _low, high) => [0, high > 0 ? high * 1.1 : 10] },
+      },
       axes: [
         {
           ...axis,

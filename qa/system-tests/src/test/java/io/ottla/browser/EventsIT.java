@@ -470,6 +470,17 @@ class EventsIT {
     assertThat(console.page()).not().hasURL(TIME_RANGE_URL);
   }
 
+  @Test
+  void chartIncludesItsLastBar() {
+    console.open("topic/c1/quakes?since=2018-02-01T00:00:00Z&until=2018-02-06T00:00:00Z");
+    Locator chart = console.page().locator(".u-over").first();
+
+    chart.click(new Locator.ClickOptions().setPosition(chart.boundingBox().width - 2, 20));
+
+    // The last of a hundred bars covers 72 minutes.
+    assertThat(console.page()).hasURL(Pattern.compile(".*since=2018-02-05T22(:|%3A)48.*"));
+  }
+
   /** Opens the {@code quakes} topic and returns its chart of event volume over time. */
   private static Locator openVolumeChart() {
     console.open("topic/c1/quakes?utc=true");
