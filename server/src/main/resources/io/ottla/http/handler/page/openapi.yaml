@@ -3378,7 +3378,7 @@ paths:
           schema: {type: string}
         - name: error
           in: query
-          description: Text that their last error contains, case-sensitive. It matches only whole numbers, and may have `<n>` for numbers, as in a summary
+          description: Text that their last error contains, case-sensitive. It cannot start or end between two digits, and may have `<n>` for numbers, as in a summary
           schema: {type: string}
         - name: all
           in: query
@@ -8727,7 +8727,7 @@ components:
         key: {description: 'Condition: the key of their events', type: string, minLength: 1}
         key_base64: {description: 'Alternative to `key`: its stored bytes', type: string, minLength: 1}
         filter: {description: 'Condition: a filter that their events match', type: string, minLength: 1}
-        error: {description: 'Condition: text that their last error contains, case-sensitive. It matches only whole numbers, and may have `<n>` for numbers, as in a summary', type: string, minLength: 1}
+        error: {description: 'Condition: text that their last error contains, case-sensitive. It cannot start or end between two digits, and may have `<n>` for numbers, as in a summary', type: string, minLength: 1}
         all: {description: '`true` selects all jobs to which the operation applies', type: boolean}
         dry_run: {description: '`true` only counts the jobs that would be changed', type: boolean}
         cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
@@ -8757,7 +8757,7 @@ components:
         key: {description: 'Condition: the key of their events', type: string, minLength: 1}
         key_base64: {description: 'Alternative to `key`: its stored bytes', type: string, minLength: 1}
         filter: {description: 'Condition: a filter that their events match', type: string, minLength: 1}
-        error: {description: 'Condition: text that their last error contains, case-sensitive. It matches only whole numbers, and may have `<n>` for numbers, as in a summary', type: string, minLength: 1}
+        error: {description: 'Condition: text that their last error contains, case-sensitive. It cannot start or end between two digits, and may have `<n>` for numbers, as in a summary', type: string, minLength: 1}
         all: {description: '`true` selects all jobs to which the operation applies', type: boolean}
         dry_run: {description: '`true` only counts the jobs that would be changed', type: boolean}
         cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
