@@ -57,8 +57,15 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
     state.filters = state.filters.afterBackfill(filter, end);
     return events.offsets().stream()
         .filter(offset -> offset >= from && offset < end)
-        .filter(offset -> !state.takenEarly.overlaps(offset, offset + 1))
+        .filter(offset -> !hasEntered(state, offset))
         .toList();
+  }
+
+  /**
+   * The earlier filters do not know every job, such as a resent one, or one that lost its schema.
+   */
+  private static boolean hasEntered(QueueState state, long offset) {
+    return state.takenEarly.overlaps(offset, offset + 1) || state.outcomes.isRecorded(offset);
   }
 
   private static List<Long> takeUnmatched(QueueState state) {

@@ -64,6 +64,11 @@ final class JobOutcomes {
         : Optional.of(offset < completeFrom ? JobOutcome.UNKNOWN : JobOutcome.SUCCEEDED);
   }
 
+  /** Returns whether the outcome at an offset is stored, and not inferred. */
+  boolean isRecorded(long offset) {
+    return recorded.overlaps(offset, offset + 1);
+  }
+
   /** Sets the outcome of disjoint ranges, which may be in any order. */
   void record(JobOutcome outcome, List<DeliveryRange> jobs) {
     remove(jobs);

@@ -135,6 +135,18 @@ class PartitionScannerTest {
     assertThat(backfillAfterWrongFilters(3)).containsExactly(0L, 2L);
   }
 
+  @Test
+  void backfillOmitsASkippedEventThatWasResentAndCancelled() throws IOException {
+    partition.open(1, "key == 'typo'", false);
+    partition.publish("a", "a", "a");
+    partition.scan();
+    partition.open(1, "key == 'a'", false);
+    partition.apply(1, new Resend(List.of(1L)));
+    partition.apply(1, new QueueCommand.ChangeJob(1, QueueState.NEVER, -1));
+
+    assertThat(backfillAfterWrongFilters(3)).containsExactly(0L, 2L);
+  }
+
   /** Lets a filter skip all events of queue 1, and returns those that a backfill delivers. */
   private List<Long> backfillAfterWrongFilters(long endOffset) throws IOException {
     partition.open(1, "key == 'b'", false);
