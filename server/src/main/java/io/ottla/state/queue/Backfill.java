@@ -38,14 +38,27 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
     if (!filter.equals(state.scanRules().filter())) {
       return new ResendResult(0, 0);
     }
-    ResendResult skipped = new Resend(takeSkipped(state)).applyTo(state, index, startOffset, nowMs);
+    ResendResult skipped = add(takeSkipped(state), state, index, startOffset, nowMs);
     if (endOffset < state.filters.currentFrom()) {
       // A later part may contain an unmatched job, which would then be added twice.
       return skipped;
     }
-    ResendResult jobs = new Resend(takeUnmatched(state)).applyTo(state, index, startOffset, nowMs);
+    ResendResult jobs = add(takeUnmatched(state), state, index, startOffset, nowMs);
     return new ResendResult(
         skipped.returned() + jobs.returned(), skipped.unfinished() + jobs.unfinished());
+  }
+
+  /** Unlike a resent job, one that was rescheduled and then skipped keeps its new due time. */
+  private static ResendResult add(
+      List<Long> offsets, QueueState state, DueIndex index, long startOffset, long nowMs) {
+    List<DeliveryRange> unmatched =
+        state.unmatched.extract(offsets.stream().mapToLong(Long::longValue).toArray());
+    state.rescheduled.addAll(unmatched.stream().filter(jobs -> jobs.dueMs() > nowMs).toList());
+    ResendResult result = new Resend(offsets).applyTo(state, index, startOffset, nowMs);
+    if (state.scan == null) {
+      state.applyRescheduled(index);
+    }
+    return result;
   }
 
   private List<Long> takeSkipped(QueueState state) {

@@ -126,7 +126,7 @@ final class QueueScan {
       state.filtered +=
           offset - state.cursor.nextOffset() - state.cursor.excluded.remove(0, offset);
       if (!state.requeued.overlaps(state.cursor.nextOffset(), offset)) {
-        state.rescheduled.remove(state.cursor.nextOffset(), offset);
+        skipRescheduled(state.cursor.nextOffset(), offset);
       }
       state.cursor.moveTo(offset);
     }
@@ -230,11 +230,21 @@ final class QueueScan {
     deadLetterRescanErrors(found.errors(), endOffset, nowMs);
     state.requeued.extract(admitted.stream().mapToLong(Match::offset).toArray());
     List<DeliveryRange> unmatched = state.requeued.within(fromOffset, endOffset, Integer.MAX_VALUE);
-    state.unmatched.addAll(unmatched);
+    state.unmatched.addAll(unmatched.stream().map(jobs -> jobs.withDueMs(0)).toList());
     state.outcomes.record(JobOutcome.FILTERED, unmatched);
     state.filtered += state.requeued.remove(fromOffset, endOffset);
     admit(admitted, nowMs);
-    state.rescheduled.remove(fromOffset, Math.min(endOffset, nextOffset()));
+    skipRescheduled(fromOffset, Math.min(endOffset, nextOffset()));
+  }
+
+  /** Moves the rescheduled jobs that a scan did not admit to {@link QueueState#unmatched}. */
+  private void skipRescheduled(long first, long end) {
+    for (DeliveryRange jobs : state.rescheduled.within(first, end, Integer.MAX_VALUE)) {
+      state.rescheduled.remove(jobs.first(), jobs.end());
+      state.unmatched.remove(jobs.first(), jobs.end());
+      state.unmatched.addAll(
+          jobs.without(state.dead.within(jobs.first(), jobs.end(), Integer.MAX_VALUE)));
+    }
   }
 
   /** Adds matches, which are in offset order, to the queue's unfinished events. */

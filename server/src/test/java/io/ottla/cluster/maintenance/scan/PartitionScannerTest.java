@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PartitionScannerTest {
@@ -145,6 +146,29 @@ class PartitionScannerTest {
     partition.apply(1, new QueueCommand.ChangeJob(1, QueueState.NEVER, -1));
 
     assertThat(backfillAfterWrongFilters(3)).containsExactly(0L, 2L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', false", "'', true", "key != 'b', false", "key != 'b', true"})
+  void backfillKeepsTheNewDueTimeOfAJobThatAFilterSkipped(String lastFilter, boolean orderedByKey)
+      throws IOException {
+    partition.open(1, "key != 'c'", orderedByKey);
+    partition.publish("x", "y", "z");
+    partition.apply(1, new QueueCommand.ChangeJob(1, partition.nowMs + 60_000, -1));
+    partition.open(1, "key == 'typo'", orderedByKey);
+    assertThat(partition.drain(1)).isEmpty();
+    // This backfill returns the job, and its filter skips it again.
+    partition.open(1, "key == 'other typo'", orderedByKey);
+    partition.apply(1, new Backfill("key == 'other typo'", 3, new Resend(List.of())));
+    assertThat(partition.drain(1)).isEmpty();
+    partition.open(1, lastFilter, orderedByKey);
+    partition.failOver(false);
+
+    partition.apply(1, new Backfill(lastFilter, 3, new Resend(List.of(0L, 1L, 2L))));
+
+    assertThat(partition.drain(1)).containsExactly(0L, 2L);
+    partition.nowMs += 60_000;
+    assertThat(partition.drain(1)).containsExactly(1L);
   }
 
   /** Lets a filter skip all events of queue 1, and returns those that a backfill delivers. */
