@@ -54,6 +54,8 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
     List<DeliveryRange> unmatched =
         state.unmatched.extract(offsets.stream().mapToLong(Long::longValue).toArray());
     state.rescheduled.addAll(unmatched.stream().filter(jobs -> jobs.dueMs() > nowMs).toList());
+    unmatched.forEach(jobs -> state.takenEarly.remove(jobs.first(), jobs.end()));
+    state.takenEarly.addAll(unmatched.stream().map(jobs -> jobs.withDueMs(0)).toList());
     ResendResult result = new Resend(offsets).applyTo(state, index, startOffset, nowMs);
     if (state.scan == null) {
       state.applyRescheduled(index);

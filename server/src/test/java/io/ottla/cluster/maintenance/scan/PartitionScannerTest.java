@@ -171,6 +171,27 @@ class PartitionScannerTest {
     assertThat(partition.drain(1)).containsExactly(1L);
   }
 
+  @Test
+  void backfillDoesNotRepeatARescheduledJobThatAnEarlierBackfillReturned() throws IOException {
+    partition.open(1, "key != 'c'", false);
+    partition.publish("x");
+    partition.apply(1, new QueueCommand.ChangeJob(0, partition.nowMs + 1, -1));
+    partition.open(1, "key == 'typo'", false);
+    assertThat(partition.drain(1)).isEmpty();
+    partition.open(1, "key == 'other typo'", false);
+    partition.apply(1, new Backfill("key == 'other typo'", 1, new Resend(List.of())));
+    partition.open(1, "key == 'x'", false);
+    partition.nowMs += 60_000;
+    partition.scan();
+    assertThat(partition.take(1, 1)).containsExactly(0L);
+    partition.ack(1, AckType.REJECT, 0);
+
+    partition.apply(1, new Backfill("key == 'x'", 1, new Resend(List.of(0L))));
+
+    assertThat(partition.drain(1)).isEmpty();
+    assertThat(partition.counts(1).dead()).isOne();
+  }
+
   /** Lets a filter skip all events of queue 1, and returns those that a backfill delivers. */
   private List<Long> backfillAfterWrongFilters(long endOffset) throws IOException {
     partition.open(1, "key == 'b'", false);
