@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.ottla</groupId>
     <artifactId>ottla</artifactId>
-    <version>1.0.0-rc.4</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>ottla-server</artifactId>

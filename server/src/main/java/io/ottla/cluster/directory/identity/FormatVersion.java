@@ -5,8 +5,7 @@ package io.ottla.cluster.directory.identity;
  * and snapshots of a backup. It covers all files that they lead to. Data of any other version is
  * rejected, and a {@link FeatureLevel} has a meaning only within one version.
  *
- * <p>Until 1.0 is released, a change of a stored format raises the version. From then on, it adds a
- * feature level instead.
+ * <p>A change of a stored format adds a feature level, and does not raise this version.
  */
 public final class FormatVersion {
   /** The only version that this build reads and writes. */
