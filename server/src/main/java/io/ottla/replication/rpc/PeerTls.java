@@ -7,6 +7,7 @@ import io.ottla.security.tls.HostNames;
 import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.SeparateAuthorities;
+import io.ottla.security.tls.TrustedAuthorities;
 import io.ottla.security.tls.WatchedFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,7 +39,6 @@ import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -190,7 +190,8 @@ public final class PeerTls {
 
   private LoadedFiles createContext(CertifiedKey certifiedKey) throws IOException {
     try {
-      KeyStore keyStore = emptyStore();
+      KeyStore keyStore = KeyStore.getInstance("PKCS12");
+      keyStore.load(null, null);
       keyStore.setKeyEntry(
           "node",
           certifiedKey.key(),
@@ -199,26 +200,14 @@ public final class PeerTls {
       KeyManagerFactory keyManagerFactory =
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       keyManagerFactory.init(keyStore, NO_PASSWORD);
-      KeyStore trustStore = emptyStore();
-      for (X509Certificate authority : Pem.readCertificates(files.authorities())) {
-        trustStore.setCertificateEntry("authority-" + trustStore.size(), authority);
-      }
-      TrustManagerFactory trustManagerFactory =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trustManagerFactory.init(trustStore);
-      TrustManager[] trustManagers = trustManagerFactory.getTrustManagers();
+      X509TrustManager trustManager =
+          TrustedAuthorities.trustManager(Pem.readCertificates(files.authorities()));
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keyManagerFactory.getKeyManagers(), trustManagers, null);
-      return new LoadedFiles(certifiedKey, context, (X509TrustManager) trustManagers[0]);
+      context.init(keyManagerFactory.getKeyManagers(), new TrustManager[] {trustManager}, null);
+      return new LoadedFiles(certifiedKey, context, trustManager);
     } catch (GeneralSecurityException e) {
       throw new IOException("the node's certificates cannot be used: " + e.getMessage(), e);
     }
-  }
-
-  private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    return store;
   }
 
   private void closeUntrustedConnections(X509TrustManager trustManager) {

@@ -1,15 +1,11 @@
 package io.ottla.security.tls;
 
-import java.io.IOException;
 import java.net.Socket;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -20,25 +16,9 @@ import org.jspecify.annotations.Nullable;
 public final class ClientAuthorities extends X509ExtendedTrustManager {
   private volatile @Nullable X509ExtendedTrustManager current;
 
-  /**
-   * Replaces all trusted CA certificates.
-   *
-   * @throws IOException if the certificates cannot be used; the previous ones then remain trusted
-   */
-  public void replace(List<X509Certificate> authorities) throws IOException {
-    try {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      for (X509Certificate authority : authorities) {
-        store.setCertificateEntry("authority-" + store.size(), authority);
-      }
-      TrustManagerFactory factory =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init(store);
-      current = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the CA certificates: " + e.getMessage(), e);
-    }
+  /** Replaces all trusted CA certificates. */
+  public void replace(List<X509Certificate> authorities) {
+    current = TrustedAuthorities.trustManager(authorities);
   }
 
   /**
