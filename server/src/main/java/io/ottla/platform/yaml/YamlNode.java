@@ -33,6 +33,9 @@ public sealed interface YamlNode {
   /** The maximum length of a document, which is enough for a manifest of 10,000 webhooks. */
   int MAX_CODE_POINTS = 8 << 20;
 
+  /** Each refill of the parser's buffer copies the unfinished token, which can be very long. */
+  int MAX_REFILLS = 16;
+
   /** Returns the 1-based line on which this node starts. */
   int line();
 
@@ -82,6 +85,7 @@ public sealed interface YamlNode {
     LoadSettings settings =
         LoadSettings.builder()
             .setCodePointLimit(MAX_CODE_POINTS)
+            .setBufferSize(Math.max(1024, yaml.length() / MAX_REFILLS))
             .setAllowDuplicateKeys(true)
             .build();
     YAMLFactory factory =
