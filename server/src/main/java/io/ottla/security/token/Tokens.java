@@ -68,7 +68,7 @@ public final class Tokens {
       TokenSet current = file.read();
       TokenSet updated;
       try {
-        updated = TokenFile.nextVersion(current, change);
+        updated = file.nextVersion(current, change);
       } catch (ServiceException e) {
         // The file may be outdated. Committing it unchanged proves that it is not.
         if (currentReplicator.replace(current, current)) {

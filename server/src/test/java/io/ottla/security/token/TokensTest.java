@@ -318,4 +318,15 @@ class TokensTest {
 
     assertThat(tokens.list()).hasSize(count);
   }
+
+  @Test
+  void changeDoesNotParseTheOtherTokensAgain() throws Exception {
+    create("first");
+    Token first = file.reload().current().tokens().getFirst();
+
+    create("second");
+
+    assertThat(file.reload().found().tokens().getFirst()).isSameAs(first);
+    assertThat(file.parse(Files.readString(file.path())).tokens().getFirst()).isSameAs(first);
+  }
 }
