@@ -7,8 +7,10 @@
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <filter class="io.ottla.server.RatisLogFilter"/>
-    <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS,UTC}Z %-5level %logger{0} %replace(%msg){'[\r\n]+', ' | '}%n%ex{12}</pattern>
+    <encoder class="io.ottla.server.EscapingEncoder">
+      <encoder class="ch.qos.logback.classic.encoder.PatternLayoutEncoder">
+        <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS,UTC}Z %-5level %logger{0} %replace(%msg){'[\r\n]+', ' | '}%n%ex{12}</pattern>
+      </encoder>
     </encoder>
   </appender>
 
@@ -17,8 +19,10 @@
   <appender name="STDERR_WITHOUT_TRACES" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <filter class="io.ottla.server.RatisLogFilter"/>
-    <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS,UTC}Z %-5level %logger{0} %.-300replace(%msg){'[\r\n]+', ' | '}%n%nopex</pattern>
+    <encoder class="io.ottla.server.EscapingEncoder">
+      <encoder class="ch.qos.logback.classic.encoder.PatternLayoutEncoder">
+        <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSS,UTC}Z %-5level %logger{0} %.-300replace(%msg){'[\r\n]+', ' | '}%n%nopex</pattern>
+      </encoder>
     </encoder>
   </appender>
 

@@ -197,7 +197,7 @@ final class Logging {
    *
    * @param isBrief whether to truncate long messages and omit stack traces
    */
-  private LogstashEncoder jsonEncoder(boolean isBrief) {
+  private Encoder<ILoggingEvent> jsonEncoder(boolean isBrief) {
     LogstashFieldNames fields = new LogstashFieldNames();
     fields.setVersion(LogstashCommonFieldNames.IGNORE_FIELD_INDICATOR);
     fields.setLevelValue(LogstashCommonFieldNames.IGNORE_FIELD_INDICATOR);
@@ -213,8 +213,7 @@ final class Logging {
       truncatedMessage.setPattern("{\"message\":\"%.-300msg\"}");
       encoder.addProvider(truncatedMessage);
     }
-    encoder.start();
-    return encoder;
+    return startEscaping(encoder);
   }
 
   /**
@@ -228,7 +227,13 @@ final class Logging {
     PatternLayoutEncoder encoder = new PatternLayoutEncoder();
     encoder.setContext(context);
     encoder.setPattern(pattern);
+    return startEscaping(encoder);
+  }
+
+  private static Encoder<ILoggingEvent> startEscaping(Encoder<ILoggingEvent> encoder) {
     encoder.start();
-    return encoder;
+    EscapingEncoder escaping = new EscapingEncoder();
+    escaping.setEncoder(encoder);
+    return escaping;
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.LoggingEvent;
@@ -12,11 +13,15 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Map;
 import java.util.stream.Stream;
+import net.logstash.logback.encoder.LogstashEncoder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 import org.slf4j.Logger;
+import tools.jackson.databind.json.JsonMapper;
 
 class LoggingTest {
   /** A frame in the stack trace of the exception that these tests log. */
@@ -33,12 +38,17 @@ class LoggingTest {
   }
 
   private static String captureLog(String logger, String message) throws JoranException {
+    return captureLog(logger, message, "No space left on device");
+  }
+
+  private static String captureLog(String logger, String message, String cause)
+      throws JoranException {
     LoggerContext context = serverContext();
     PrintStream originalErr = System.err;
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     System.setErr(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     try {
-      context.getLogger(logger).error(message, new IOException("No space left on device"));
+      context.getLogger(logger).error(message, new IOException(cause));
     } finally {
       System.setErr(originalErr);
     }
@@ -76,6 +86,38 @@ class LoggingTest {
 
     assertThat(captureLog(logger, earlierTerm)).doesNotContain(earlierTerm);
     assertThat(captureLog(logger, secondLeader)).contains(secondLeader);
+  }
+
+  @Test
+  @ResourceLock(Resources.SYSTEM_ERR)
+  void textOfAClientNeitherControlsTheTerminalNorBeginsALine() throws JoranException {
+    String text = "zoë\u009b2J\u001b[0m\u202e\rforged\nforged";
+
+    String output = captureLog("io.ottla.Any", text, text);
+
+    assertThat(output)
+        .contains("Any zoë\\u009b2J\\u001b[0m\\u202e | forged | forged\n")
+        .contains("IOException: zoë\\u009b2J\\u001b[0m\\u202e\\u000dforged\n\tforged\n\tat ");
+  }
+
+  @Test
+  void escapedJsonLineHasTheSameValues() {
+    var encoder = new EscapingEncoder();
+    var json = new LogstashEncoder();
+    json.setContext(new LoggerContext());
+    json.start();
+    encoder.setEncoder(json);
+    LoggingEvent event = new LoggingEvent();
+    event.setLevel(Level.INFO);
+    event.setMDCPropertyMap(Map.of());
+    event.setInstant(Instant.EPOCH);
+    event.setMessage("a\u009b\n\u007f\udb40\udc01");
+
+    String line = new String(encoder.encode(event), StandardCharsets.UTF_8);
+
+    assertThat(line).matches("[ -~]+\n");
+    assertThat(JsonMapper.shared().readTree(line).required("message").asString())
+        .isEqualTo(event.getMessage());
   }
 
   @Test
