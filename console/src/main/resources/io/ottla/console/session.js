@@ -11,12 +11,15 @@ const RENEWAL_MARGIN_SECONDS = 10;
 /** The script element of the library, which the server adds if the console is a client of its provider. */
 const settings = document.getElementById('oidc-settings');
 
+const audience = settings?.getAttribute('data-audience');
+
 const provider =
   settings &&
   new oidc.UserManager({
     authority: settings.getAttribute('data-issuer'),
     client_id: settings.getAttribute('data-client-id'),
     scope: settings.getAttribute('data-scope'),
+    extraQueryParams: audience ? { 'audience': audience } : {},
     redirect_uri: urlOf('/console'),
     post_logout_redirect_uri: urlOf('/console'),
     stateStore: new oidc.WebStorageStateStore({ store: sessionStorage }),

@@ -12,9 +12,11 @@ import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authentication.ConsoleClient;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.oidc.JwtAuthenticator;
 import io.ottla.security.oidc.ProviderConfig;
+import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.TokenFile;
@@ -88,8 +90,10 @@ final class SecuritySetup implements AutoCloseable {
       authenticators.add(registry);
       tokens = Optional.of(new Tokens(file, clock));
     }
-    List<ProviderConfig> providers =
-        configuration.identityProviders().stream().map(SecuritySetup::providerConfig).toList();
+    List<ProviderConfig> providers = new ArrayList<>();
+    for (Configuration provider : configuration.identityProviders()) {
+      providers.add(providerConfig(provider));
+    }
     if (!providers.isEmpty()) {
       JwtAuthenticator jwts = new JwtAuthenticator(providers, clock);
       resources.add(jwts);
@@ -136,16 +140,28 @@ final class SecuritySetup implements AutoCloseable {
     return filters;
   }
 
-  private static ProviderConfig providerConfig(Configuration configuration) {
+  private static ProviderConfig providerConfig(Configuration configuration) throws IOException {
+    Optional<Path> authorities = configuration.find(Settings.OIDC_CA);
     return new ProviderConfig(
         configuration.get(Settings.OIDC_ISSUER),
         configuration.get(Settings.OIDC_AUDIENCE),
         configuration.find(Settings.OIDC_KEYS),
+        authorities.isPresent() ? Pem.readCertificates(authorities.get()) : List.of(),
         configuration.get(Settings.OIDC_CLAIM),
         configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of()),
         configuration.find(Settings.OIDC_RATE_LIMITS).orElse(RateLimits.NONE),
-        configuration.find(Settings.OIDC_CONSOLE_CLIENT_ID),
-        configuration.get(Settings.OIDC_CONSOLE_SCOPE));
+        configuration
+            .find(Settings.OIDC_CONSOLE_CLIENT_ID)
+            .map(id -> consoleClient(configuration, id)));
+  }
+
+  private static ConsoleClient consoleClient(Configuration configuration, String id) {
+    return new ConsoleClient(
+        configuration.get(Settings.OIDC_ISSUER),
+        id,
+        configuration.get(Settings.OIDC_CONSOLE_SCOPE),
+        configuration.find(Settings.OIDC_CONSOLE_AUDIENCE),
+        Optional.empty());
   }
 
   private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {

@@ -195,11 +195,11 @@ class ProviderTokensTest {
     String app = "https://app.example.org";
     ECKey appKey = new ECKeyGenerator(Curve.P_256).keyID("k1").generate();
     publish(key, "keys.json");
+    publish(appKey, "app-keys.json");
     Path appSettings =
         Files.writeString(
             directory.resolve("app.yaml"),
-            "{issuer: '%s', keys: '%s', permissions: {ops: 'describe:*'}}"
-                .formatted(app, publish(appKey, "app-keys.json")));
+            "{issuer: '%s', keys: app-keys.json, permissions: {ops: 'describe:*'}}".formatted(app));
     start("--oidc-other-issuers=" + appSettings);
 
     JsonNode person = get(sign(claims(), key), "/caller").expect(200);
@@ -215,7 +215,7 @@ class ProviderTokensTest {
 
   @Test
   void consolePageNamesItsClientAndMayCallOnlyItsProvider() throws Exception {
-    start("--oidc-console-client-id=a\"b");
+    start("--oidc-console-client-id=a\"b", "--oidc-console-audience=https://api.example.org");
     HttpRequest.Builder navigation =
         HttpRequest.newBuilder()
             .headers("Sec-Fetch-Site", "cross-site", "Sec-Fetch-Dest", "document");
@@ -225,7 +225,8 @@ class ProviderTokensTest {
     try (HttpClient client = HttpClient.newHttpClient()) {
       HttpResponse<String> page = client.send(request, HttpResponse.BodyHandlers.ofString());
 
-      assertThat(page.body()).contains("data-client-id=\"a&quot;b\"");
+      assertThat(page.body())
+          .contains("data-client-id=\"a&quot;b\"", "data-audience=\"https://api.example.org\"");
       assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
           .contains("script-src 'self';", "connect-src 'self' " + ISSUER + ";");
       assertThat(client.send(toApi, HttpResponse.BodyHandlers.discarding()).statusCode())

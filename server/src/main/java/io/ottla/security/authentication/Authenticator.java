@@ -13,7 +13,7 @@ public interface Authenticator {
    *
    * @return the principal, or empty if the credentials are unknown, revoked or expired
    * @throws ServiceException with a retriable code if they cannot be checked now, or with another
-   *     code if they are authentic but not acceptable
+   *     code if there is a more specific reason to reject them
    */
   Optional<Principal> authenticate(String credentials);
 

@@ -36,6 +36,9 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
   /** RFC 9068 defines the types of access tokens. Most providers use JWT, or no type. */
   private static final Set<String> TYPES = Set.of("jwt", "at+jwt", "application/at+jwt");
 
+  /** The claims that separate values by spaces: that of RFC 8693, section 4.2, and Microsoft's. */
+  private static final Set<String> SCOPE_CLAIMS = Set.of("scope", "scp");
+
   /** Keeps one end user of an application from taking the streams and memory of the others. */
   private static final int MAX_END_USER_REQUESTS = 32;
 
@@ -55,7 +58,7 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
             .findFirst()
             .orElseThrow();
     Object granting = findClaim(json, config.claim());
-    Permissions permissions = Permissions.ofNames(claimValues(granting), config.permissions());
+    Permissions permissions = Permissions.ofNames(namesIn(granting), config.permissions());
     Owner owner = Owner.of(ownerKind, claims.getSubject());
     Principal principal =
         new Principal(
@@ -128,7 +131,7 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
     return switch (value) {
       case null -> "missing";
       case Date date -> date.toInstant().toString();
-      default -> Ascii.truncate(value.toString(), MAX_QUOTED_CHARS, "…").replaceAll("\\p{C}", "?");
+      default -> Ascii.truncate(value.toString(), MAX_QUOTED_CHARS, "…");
     };
   }
 
@@ -150,12 +153,13 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
         : null;
   }
 
-  /** Returns the values of a claim, which is either a list or a space-separated string. */
-  private static List<String> claimValues(@Nullable Object claim) {
+  /** Returns the names in the granting claim. Many providers send a list of one as a string. */
+  private List<String> namesIn(@Nullable Object claim) {
     return switch (claim) {
       case null -> List.of();
       case Collection<?> list -> list.stream().map(String::valueOf).toList();
-      default -> List.of(claim.toString().split(" "));
+      case String scopes when SCOPE_CLAIMS.contains(config.claim()) -> List.of(scopes.split(" "));
+      default -> List.of(claim.toString());
     };
   }
 }

@@ -17,6 +17,7 @@ import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.ConsoleClient;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.Secret;
 import java.net.URI;
 import java.text.ParseException;
 import java.time.Duration;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Authenticates clients by the JSON Web Tokens of identity providers. A token is accepted if it has
  * the compact syntax of RFC 7515, is signed with a key of its issuer, and has claims that {@link
- * IdentityProvider} accepts. Only the holder of a validly signed token is told why it was rejected.
+ * IdentityProvider} accepts. Only the holder of a validly signed token is told which claim failed.
  * Thread-safe.
  */
 public final class JwtAuthenticator implements Authenticator, AutoCloseable {
@@ -70,7 +71,8 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
   public JwtAuthenticator(List<ProviderConfig> configs, InstantSource clock) {
     this.clock = clock;
     for (ProviderConfig config : configs) {
-      var keys = new ProviderKeys(new KeyLoader(config.issuer(), config.jwksLocation()), clock);
+      var loader = new KeyLoader(config.issuer(), config.jwksLocation(), config.authorities());
+      var keys = new ProviderKeys(loader, clock);
       String qualifier = providers.isEmpty() ? "" : "(" + config.issuer() + ")";
       providers.add(new IdentityProvider(config, keys, Authentication.PROVIDER.text() + qualifier));
       refreshTasks.add(
@@ -85,7 +87,7 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
 
   @Override
   public Optional<Principal> authenticate(String credentials) {
-    if (credentials.indexOf('.') < 0) {
+    if (credentials.startsWith(Secret.PREFIX)) {
       return Optional.empty();
     }
     if (credentials.length() > MAX_TOKEN_CHARS) {
@@ -97,9 +99,20 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
     if (cached != null && isValid(cached)) {
       return Optional.of(cached);
     }
-    Optional<Principal> principal = parse(credentials).flatMap(this::verify);
+    Optional<Principal> principal = verify(parse(credentials).orElseThrow(this::notAJwt));
     principal.ifPresent(verified -> verifiedTokens.put(hash, verified));
     return principal;
+  }
+
+  private ServiceException notAJwt() {
+    String reason =
+        "The token is neither an Ottla token nor a signed JWT. Identity providers issue such opaque"
+            + " access tokens unless the client requests an audience. For the console, set"
+            + " oidc.console_audience.";
+    if (rejectionLog.tryAcquire(reason)) {
+      LOG.info("rejected token: reason={}", reason);
+    }
+    return new ServiceException(ErrorCode.UNAUTHENTICATED, reason);
   }
 
   /** A well-formed token whose signature has not been verified. */
@@ -189,11 +202,9 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
 
   @Override
   public Optional<ConsoleClient> consoleClient() {
-    ProviderConfig config = providers.getFirst().config();
-    Optional<URI> tokenEndpoint = providers.getFirst().keys().loader().tokenEndpoint();
-    return config
-        .consoleClientId()
-        .map(id -> new ConsoleClient(config.issuer(), id, config.consoleScope(), tokenEndpoint));
+    IdentityProvider first = providers.getFirst();
+    Optional<URI> tokenEndpoint = first.keys().loader().tokenEndpoint();
+    return first.config().consoleClient().map(client -> client.withTokenEndpoint(tokenEndpoint));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.ottla.security.oidc;
 
 import com.nimbusds.jose.jwk.JWKSet;
+import io.ottla.security.tls.TrustedAuthorities;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -9,14 +10,17 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.text.ParseException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLHandshakeException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -33,17 +37,20 @@ final class KeyLoader {
 
   private final String issuer;
   private final Optional<String> jwksLocation;
-  private final HttpClient client =
-      HttpClient.newBuilder()
-          .connectTimeout(TIMEOUT)
-          .followRedirects(HttpClient.Redirect.NORMAL)
-          .build();
+  private final HttpClient client;
 
   private volatile Optional<URI> tokenEndpoint = Optional.empty();
 
-  KeyLoader(String issuer, Optional<String> jwksLocation) {
+  /** Creates a loader that trusts the given CAs, or those of the JVM if there are none. */
+  KeyLoader(String issuer, Optional<String> jwksLocation, List<X509Certificate> authorities) {
     this.issuer = issuer;
     this.jwksLocation = jwksLocation;
+    HttpClient.Builder builder =
+        HttpClient.newBuilder().connectTimeout(TIMEOUT).followRedirects(HttpClient.Redirect.NORMAL);
+    if (!authorities.isEmpty()) {
+      builder.sslContext(TrustedAuthorities.clientContext(authorities));
+    }
+    this.client = builder.build();
   }
 
   /** Returns the token endpoint of the last discovery document; empty if none has been read. */
@@ -94,7 +101,10 @@ final class KeyLoader {
       return response.body();
     } catch (ExecutionException | TimeoutException e) {
       pending.cancel(true);
-      throw new IOException(url + " failed with " + Objects.requireNonNullElse(e.getCause(), e), e);
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      String advice =
+          cause instanceof SSLHandshakeException ? "; for a private CA, set oidc.ca" : "";
+      throw new IOException(url + " failed with " + cause + advice, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while fetching " + url, e);

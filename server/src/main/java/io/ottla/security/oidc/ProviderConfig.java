@@ -1,9 +1,11 @@
 package io.ottla.security.oidc;
 
+import io.ottla.security.authentication.ConsoleClient;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.HostNames;
 import java.net.URI;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,22 +18,22 @@ import java.util.Optional;
  * @param audiences the values of the {@code aud} claim that identify this server
  * @param jwksLocation the file or URL of the provider's public keys (a JWK set); empty to discover
  *     it from the issuer (OpenID Connect Discovery 1.0)
+ * @param authorities the CAs that are trusted for loading those keys; empty for those of the JVM
  * @param claim the claim whose values are mapped to permissions, such as {@code groups} or the path
  *     {@code realm_access.roles}
  * @param permissions the permissions for each value of that claim
  * @param limits the limits of each subject
- * @param consoleClientId empty if the console does not sign in through this provider
- * @param consoleScope the space-separated scopes that the console requests
+ * @param consoleClient empty if the console does not sign in through this provider
  */
 public record ProviderConfig(
     String issuer,
     List<String> audiences,
     Optional<String> jwksLocation,
+    List<X509Certificate> authorities,
     String claim,
     Map<String, Permissions> permissions,
     RateLimits limits,
-    Optional<String> consoleClientId,
-    String consoleScope) {
+    Optional<ConsoleClient> consoleClient) {
   /**
    * Validates the issuer.
    *
@@ -43,6 +45,7 @@ public record ProviderConfig(
       throw new IllegalArgumentException("the issuer must be a URL, not " + issuer);
     }
     audiences = List.copyOf(audiences);
+    authorities = List.copyOf(authorities);
     permissions = Map.copyOf(permissions);
   }
 
@@ -64,7 +67,7 @@ public record ProviderConfig(
   }
 
   /** Returns whether a location of keys is a URL, and not a file. */
-  static boolean isUrl(String location) {
+  public static boolean isUrl(String location) {
     String lowerCase = location.toLowerCase(Locale.ROOT);
     return lowerCase.startsWith("https://") || lowerCase.startsWith("http://");
   }

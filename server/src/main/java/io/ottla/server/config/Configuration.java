@@ -220,9 +220,7 @@ public final class Configuration {
    */
   private static String abbreviate(List<String> texts) {
     String text =
-        String.join(",", texts)
-            .replaceAll("\\p{Cntrl}", "?")
-            .replaceFirst("://.*@", "://(hidden)@");
+        String.join(",", texts).replaceAll("\\p{Cc}", "?").replaceFirst("://.*@", "://(hidden)@");
     return text.length() > MAX_DISPLAY_CHARS ? text.substring(0, MAX_DISPLAY_CHARS) + "…" : text;
   }
 }

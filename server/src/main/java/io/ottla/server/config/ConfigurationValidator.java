@@ -35,6 +35,7 @@ final class ConfigurationValidator {
     checkTls(configuration, errors);
     checkIdentityProviders(configuration, errors);
     checkRequires(configuration, Settings.OIDC_CONSOLE_CLIENT_ID, Settings.OIDC_ISSUER, errors);
+    checkRequires(configuration, Settings.OIDC_CA, Settings.OIDC_ISSUER, errors);
     checkRequires(configuration, Settings.OIDC_OTHER_ISSUERS, Settings.OIDC_ISSUER, errors);
     checkRequires(configuration, Settings.OIDC_RATE_LIMITS, Settings.OIDC_ISSUER, errors);
     checkFilters(configuration, errors);
@@ -187,6 +188,8 @@ final class ConfigurationValidator {
     Set<String> issuers = new HashSet<>();
     for (Configuration provider : configuration.identityProviders()) {
       checkIdentityKeys(provider, errors);
+      checkRequires(
+          provider, Settings.OIDC_CONSOLE_AUDIENCE, Settings.OIDC_CONSOLE_CLIENT_ID, errors);
       if (!issuers.add(provider.get(Settings.OIDC_ISSUER))) {
         errors.add(provider.errorMessage(Settings.OIDC_ISSUER, "is already configured"));
       }

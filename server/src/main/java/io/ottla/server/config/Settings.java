@@ -310,9 +310,17 @@ public final class Settings {
       defineOptional(
           "oidc.keys",
           STABLE,
-          ValueType.text(),
+          ValueType.urlOrPath(),
           "The file or URL of the provider's public keys (JWKS). Default: discovered from the"
               + " issuer.");
+
+  public static final Setting<Path> OIDC_CA =
+      defineOptional(
+          "oidc.ca",
+          STABLE,
+          ValueType.path(),
+          "The CA certificates (PEM) for connections to a provider with a private CA. Default:"
+              + " those of the JVM.");
 
   public static final Setting<String> OIDC_CLAIM =
       define(
@@ -352,12 +360,20 @@ public final class Settings {
           "openid profile",
           "The space-separated scopes that the console requests.");
 
+  public static final Setting<String> OIDC_CONSOLE_AUDIENCE =
+      defineOptional(
+          "oidc.console_audience",
+          EXPERIMENTAL,
+          ValueType.text(),
+          "The audience that the console requests, for providers such as Auth0 that otherwise issue"
+              + " opaque tokens.");
+
   public static final Setting<List<Path>> OIDC_OTHER_ISSUERS =
       defineOptional(
           "oidc.other_issuers",
           EXPERIMENTAL,
           ValueType.listOf(ValueType.path()),
-          "A YAML file for each further provider, with its issuer, audience, keys, claim,"
+          "A YAML file for each further provider, with its issuer, audience, keys, ca, claim,"
               + " permissions and rate_limits.");
 
   public static final Setting<Map<String, String>> FILTERS =

@@ -7,6 +7,7 @@ import io.ottla.platform.http.ForwardProxy;
 import io.ottla.platform.quantity.Units;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.net.URI;
@@ -311,6 +312,20 @@ public final class ValueType<T> {
         choices,
         (texts, directory) ->
             choices.contains(texts.getFirst())
+                ? texts.getFirst()
+                : resolvePath(texts.getFirst(), directory).toString(),
+        List::of);
+  }
+
+  /** Returns a type that accepts an HTTP URL, and resolves any other value like a {@link #path}. */
+  public static ValueType<String> urlOrPath() {
+    return new ValueType<>(
+        Shape.SCALAR,
+        "URL|FILE",
+        "a URL or a file",
+        List.of(),
+        (texts, directory) ->
+            ProviderConfig.isUrl(texts.getFirst())
                 ? texts.getFirst()
                 : resolvePath(texts.getFirst(), directory).toString(),
         List::of);

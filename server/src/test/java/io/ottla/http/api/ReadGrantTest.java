@@ -105,11 +105,11 @@ class ReadGrantTest {
                     ISSUER,
                     List.of("ottla"),
                     Optional.of(keys.toString()),
+                    List.of(),
                     "groups",
                     permissions,
                     RateLimits.NONE,
-                    Optional.empty(),
-                    "")),
+                    Optional.empty())),
             () -> now);
     var tokens =
         new Tokens(

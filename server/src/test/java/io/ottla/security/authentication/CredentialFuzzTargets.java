@@ -81,11 +81,11 @@ public final class CredentialFuzzTargets {
                     "https://id.example.org",
                     List.of("ottla"),
                     Optional.of(keys.toString()),
+                    List.of(),
                     "groups",
                     Map.of("web", Permissions.parse("read:orders?mine")),
                     RateLimits.NONE,
-                    Optional.empty(),
-                    "")),
+                    Optional.empty())),
             InstantSource.fixed(Instant.ofEpochSecond(NOW_SECONDS)));
   }
 

@@ -19,12 +19,19 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.security.tls.Pem;
+import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
+import io.ottla.security.token.Secret;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -54,12 +61,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class JwtAuthenticatorTest {
   private static final String ISSUER = "https://id.example.org/realm";
+  private static final String NOT_A_JWT = "neither an Ottla token nor a signed JWT";
   private static final Map<String, Permissions> PERMISSIONS =
       Map.of(
           "ops",
           Permissions.parse("operator"),
           "web",
           Permissions.parse("produce:orders describe:*"),
+          "ops interns",
+          Permissions.parse("describe:orders"),
           "user",
           Permissions.parse("read:orders?mine"));
 
@@ -87,11 +97,11 @@ class JwtAuthenticatorTest {
         issuer,
         List.of("ottla"),
         jwksLocation,
+        List.of(),
         "groups",
         PERMISSIONS,
         RateLimits.NONE,
-        Optional.empty(),
-        "");
+        Optional.empty());
   }
 
   private JWTClaimsSet.Builder claims() {
@@ -119,8 +129,76 @@ class JwtAuthenticatorTest {
     assertThat(principal.permissions().allows(Action.PRODUCE)).isTrue();
     assertThat(principal.permissions().allows(Action.OPERATE)).isFalse();
     Principal memberOfBothGroups =
-        provider.authenticate(sign(claims().claim("groups", "web ops"), key)).orElseThrow();
+        provider
+            .authenticate(sign(claims().claim("groups", List.of("web", "ops")), key))
+            .orElseThrow();
     assertThat(memberOfBothGroups.permissions().allows(Action.OPERATE)).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "groups, ops interns, describe:orders",
+    "groups, former ops staff, ''",
+    "roles, web ops, ''",
+    "scope, openid ops, operator",
+    "scp, ops interns, operator"
+  })
+  void splitsOnlyAClaimOfScopesAtSpaces(String claim, String value, String granted)
+      throws Exception {
+    var keys = Optional.of(directory.resolve("keys.json").toString());
+    var config =
+        new ProviderConfig(
+            ISSUER,
+            List.of("ottla"),
+            keys,
+            List.of(),
+            claim,
+            PERMISSIONS,
+            RateLimits.NONE,
+            Optional.empty());
+    var authenticator = new JwtAuthenticator(List.of(config), clock);
+    String token = sign(claims().claim(claim, value), key);
+
+    if (granted.isEmpty()) {
+      assertThatThrownBy(() -> authenticator.authenticate(token))
+          .hasMessageContaining("has no permissions");
+    } else {
+      assertThat(authenticator.authenticate(token).orElseThrow().permissions())
+          .hasToString(granted);
+    }
+  }
+
+  /** The shapes of the opaque access tokens of Auth0, which is encrypted, Google and Hydra. */
+  @ParameterizedTest
+  @ValueSource(strings = {"eyJhbGciOiJkaXIifQ..aXY.dGV4dA.dGFn", "ya29.a0Ab", "Zm9vYmFy"})
+  void explainsAnOpaqueTokenButLeavesOttlasOwnToTheRegistry(String token) {
+    assertRejected(token, "oidc.console_audience");
+    assertThat(provider.authenticate(Secret.random().reveal())).isEmpty();
+  }
+
+  @Test
+  void loadsKeysFromAnIssuerWithAPrivateAuthorityOnlyIfThatIsConfigured() throws Exception {
+    Path authority = TestCertificates.copyTo(directory).certificate();
+    var files =
+        new TlsFiles(
+            directory.resolve("server.pem"),
+            directory.resolve("server-key.pem"),
+            Optional.empty(),
+            Optional.empty());
+    HttpsServer issuer =
+        HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    stubResponse(issuer, "/keys", publicKeys());
+    var url = Optional.of("https://localhost:" + issuer.getAddress().getPort() + "/keys");
+    try (TlsIdentity identity = TlsIdentity.start(files, (_, _, _) -> {})) {
+      issuer.setHttpsConfigurator(new HttpsConfigurator(identity.context()));
+      issuer.start();
+
+      assertThat(new KeyLoader(ISSUER, url, Pem.readCertificates(authority)).load().size()).isOne();
+      assertThatThrownBy(new KeyLoader(ISSUER, url, List.of())::load)
+          .hasMessageContaining("oidc.ca");
+    } finally {
+      issuer.stop(0);
+    }
   }
 
   @Test
@@ -136,13 +214,13 @@ class JwtAuthenticatorTest {
     assertRejected(sign(claims().issuer("https://evil"), key), "\"iss\" is https://evil");
     assertRejected(sign(claims().expirationTime(null), key), "\"exp\" is missing");
     assertRejected(sign(claims().notBeforeTime(Date.from(now.plusSeconds(61))), key), "\"nbf\"");
-    assertThat(provider.authenticate(new PlainJWT(claims().build()).serialize())).isEmpty();
+    assertRejected(new PlainJWT(claims().build()).serialize(), NOT_A_JWT);
     SignedJWT hmacWithPublicKey =
         new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims().build());
     hmacWithPublicKey.sign(new MACSigner(publicKeys().getBytes(StandardCharsets.UTF_8)));
     assertThat(provider.authenticate(hmacWithPublicKey.serialize())).isEmpty();
-    assertThat(provider.authenticate("a.b.c")).isEmpty();
-    assertThat(provider.authenticate("")).isEmpty();
+    assertRejected("a.b.c", NOT_A_JWT);
+    assertRejected("", NOT_A_JWT);
   }
 
   @Test
@@ -169,7 +247,7 @@ class JwtAuthenticatorTest {
     assertThat(provider.authenticate(token)).isPresent();
     for (String spelling :
         List.of(withJunk, withUnusedBit, token + "==", token + " ", " " + token)) {
-      assertThat(provider.authenticate(spelling)).as(spelling).isEmpty();
+      assertRejected(spelling, NOT_A_JWT);
     }
   }
 
@@ -180,15 +258,20 @@ class JwtAuthenticatorTest {
         "[]",
         "{}",
         "{'alg':null}",
-        "{'alg':'ES256','crit':[null]}",
         "{'alg':'ES256','x5c':[null]}",
         "{'alg':'ES256','jwk':{'kty':null}}",
         "{'alg':'ES256','jwk':{'kty':'RSA','n':'AQ','e':'AQ','oth':[{}]}}",
         "{'alg':'RSA-OAEP','enc':null}"
       })
-  void rejectsMalformedHeaderWithoutThrowing(String header) {
-    assertThat(provider.authenticate(Base64URL.encode(header.replace('\'', '"')) + ".e30.AAAA"))
-        .isEmpty();
+  void rejectsMalformedHeader(String header) {
+    assertRejected(Base64URL.encode(header.replace('\'', '"')) + ".e30.AAAA", NOT_A_JWT);
+  }
+
+  @Test
+  void rejectsNullInCriticalHeaders() {
+    String header = "{\"alg\":\"ES256\",\"crit\":[null]}";
+
+    assertThat(provider.authenticate(Base64URL.encode(header) + ".e30.AAAA")).isEmpty();
   }
 
   @ParameterizedTest
@@ -305,7 +388,8 @@ class JwtAuthenticatorTest {
   @Test
   void keysOutlastAnOutageForAnHourAndReturnWithTheProvider() throws Exception {
     Path file = directory.resolve("keys.json");
-    var keys = new ProviderKeys(new KeyLoader(ISSUER, Optional.of(file.toString())), clock);
+    var keys =
+        new ProviderKeys(new KeyLoader(ISSUER, Optional.of(file.toString()), List.of()), clock);
     SignedJWT token = SignedJWT.parse(sign(claims(), key));
     SignedJWT ofNewKey = SignedJWT.parse(signWith(newKey("k2")));
     keys.refresh();
@@ -366,11 +450,11 @@ class JwtAuthenticatorTest {
             ISSUER,
             List.of(audience),
             keys,
+            List.of(),
             claim,
             PERMISSIONS,
             RateLimits.NONE,
-            Optional.empty(),
-            "");
+            Optional.empty());
     JWTClaimsSet.Builder claims = claims().audience((String) null).claim("groups", null);
     JWTClaimsSet.parse("{" + json.replace('\'', '"') + "}").getClaims().forEach(claims::claim);
 

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,5 +89,23 @@ class ConfigurationFileTest {
     assertThat(errors)
         .containsExactly(
             missing + " cannot be read: no such file", binary + " cannot be read: not valid UTF-8");
+  }
+
+  /** A setting that is declared as text would be resolved against the working directory. */
+  @Test
+  void everySettingThatNamesAFileIsResolvedAgainstTheConfigurationFile() {
+    Pattern namesAFile =
+        Pattern.compile("(?i)^(the|a)( \\S+){0,2} (file|directory)|\\(PEM|separate file");
+    List<Setting<?>> settings =
+        Settings.all().stream()
+            .filter(each -> namesAFile.matcher(each.description()).find())
+            .toList();
+
+    assertThat(settings).contains(Settings.OIDC_KEYS, Settings.DATA_DIR, Settings.LOG_AUDIT);
+    for (Setting<?> setting : settings) {
+      assertThat(setting.type().parse(List.of("name"), directory).toString())
+          .as(setting.key())
+          .contains(directory.resolve("name").toString());
+    }
   }
 }

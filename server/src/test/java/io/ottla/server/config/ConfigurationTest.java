@@ -201,7 +201,7 @@ class ConfigurationTest {
     assertRejected(issuer, "--oidc-keys=HTTP://10.0.0.1/keys")
         .hasMessageContaining("--oidc-keys must use https");
     for (String keys :
-        List.of("keys.json", "https://id.example.org/keys", "http://[::1]:80/keys")) {
+        List.of("/etc/keys.json", "https://id.example.org/keys", "http://[::1]:80/keys")) {
       assertThat(TestConfigurations.of(issuer, "--oidc-keys=" + keys).find(Settings.OIDC_KEYS))
           .contains(keys);
     }

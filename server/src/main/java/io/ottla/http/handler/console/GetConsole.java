@@ -39,12 +39,13 @@ public final class GetConsole implements RequestHandler {
   private static String toHtml(ConsoleClient client) {
     Escaper html = HtmlEscapers.htmlEscaper();
     return ("<script id=\"oidc-settings\" src=\"console/%s\" data-issuer=\"%s\""
-            + " data-client-id=\"%s\" data-scope=\"%s\" defer></script>\n")
+            + " data-client-id=\"%s\" data-scope=\"%s\" data-audience=\"%s\" defer></script>\n")
         .formatted(
             Bundle.OIDC_LIBRARY,
             html.escape(client.issuer()),
             html.escape(client.id()),
-            html.escape(client.scope()));
+            html.escape(client.scope()),
+            html.escape(client.audience().orElse("")));
   }
 
   private String contentSecurityPolicy() {
