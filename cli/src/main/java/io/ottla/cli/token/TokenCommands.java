@@ -53,6 +53,8 @@ public final class TokenCommands {
           "Permission, as ACTION:[CLUSTER/]TOPIC[@GROUP]; may be repeated.",
           "Actions: produce, consume, describe, read, webhook.",
           "A name may end with *, such as consume:orders-*.",
+          "Without @, a grant reaches only the token's own groups, queues and transactional ids."
+              + " @* reaches all.",
           "read:TOPIC?FILTER allows only the events that match a filter named in the server's"
               + " configuration.",
           "register:SUBJECT adds schema versions.",

@@ -21,9 +21,7 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
 
   @Override
   public TopicRef topic(Optional<String> cluster, String topic) {
-    cluster
-        .or(this::onlyCluster)
-        .ifPresent(name -> authorization.checkTopic(name, topic, Optional.empty()));
+    cluster.or(this::onlyCluster).ifPresent(name -> authorization.checkTopic(name, topic));
     return cluster.isPresent() || (authorization.isUnlimited() && !Names.isInternal(topic))
         ? delegate.topic(cluster, topic)
         : topicAmong(_ -> true, topic);

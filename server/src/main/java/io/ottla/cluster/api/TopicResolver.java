@@ -83,17 +83,6 @@ public interface TopicResolver {
   }
 
   /**
-   * Looks up a topic like {@link #topic}, and checks that the principal may use it in the group.
-   *
-   * @param group the consumer group, or empty for a standalone consumer
-   */
-  default TopicRef topicForGroup(Optional<String> cluster, String topic, Optional<String> group) {
-    TopicRef found = topic(cluster, topic);
-    authorization().checkTopic(found.cluster().name(), topic, group);
-    return found;
-  }
-
-  /**
    * Checks the topic names of a request whose cluster follows from something else, such as its
    * queue or its first topic. Missing and unauthorized topics are left to the caller.
    *

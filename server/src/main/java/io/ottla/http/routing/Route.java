@@ -254,7 +254,7 @@ public record Route(
         case Authenticated _ -> "valid credentials";
         case AnyResource(Action action) -> describe(action);
         case AllResources(Action action) ->
-            action.isGrantable() ? action.text() + " on all resources" : describe(action);
+            action.isGrantable() ? "the grant " + action.text() + ":*" : describe(action);
       };
     }
 

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -129,7 +131,7 @@ public record Permissions(
     }
     List<String> names = new ArrayList<>();
     for (Grant grant : grants) {
-      if (grant.covers(Action.READ, Optional.of(cluster), Optional.of(topic), Optional.empty())) {
+      if (grant.covers(Action.READ, Optional.of(cluster), Optional.of(topic))) {
         if (grant.filter().isEmpty()) {
           return Optional.empty();
         }
@@ -172,42 +174,92 @@ public record Permissions(
 
   /** Returns whether the action is allowed on at least one resource. */
   public boolean allows(Action action) {
-    return allows(action, Optional.empty(), Optional.empty(), Optional.empty());
+    return allows(action, Optional.empty(), Optional.empty());
   }
 
   /**
-   * Returns whether the role or a single grant allows the action on this combination of cluster,
-   * topic and group. An empty name is not checked.
+   * Returns whether the role or a single grant allows the action on this combination of cluster and
+   * topic, for a request that involves no group. An empty name is not checked.
    */
-  public boolean allows(
-      Action action, Optional<String> cluster, Optional<String> topic, Optional<String> group) {
+  public boolean allows(Action action, Optional<String> cluster, Optional<String> topic) {
     if (roleAllows(action)) {
       return true;
     }
     for (Grant grant : grants) {
-      if (grant.covers(action, cluster, topic, group)) {
+      if (grant.covers(action, cluster, topic)) {
         return true;
       }
     }
     return false;
   }
 
-  /** Returns whether the action is allowed on all resources, except possibly the internal topic. */
+  /**
+   * Returns whether the role or a single grant allows the action on a topic in a consumer group,
+   * queue or webhook. A produce grant never does, not even to describe it.
+   *
+   * @param topic empty for any topic
+   * @param groupOwner returns empty if the group does not exist. Called only if it decides
+   */
+  public boolean allowsInGroup(
+      Action action,
+      String cluster,
+      Optional<String> topic,
+      String group,
+      Supplier<Optional<Owner>> groupOwner) {
+    Predicate<Grant> applies =
+        grant ->
+            grant.action() != Action.PRODUCE && grant.covers(action, Optional.of(cluster), topic);
+    return roleAllows(action) || reaches(applies, group, groupOwner);
+  }
+
+  private boolean reaches(
+      Predicate<Grant> applies, String name, Supplier<Optional<Owner>> nameOwner) {
+    return grants.stream().anyMatch(applies.and(grant -> grant.matchesGroup(name)))
+        || (grants.stream().anyMatch(applies.and(grant -> grant.group().isEmpty()))
+            && nameOwner.get().orElse(owner).equals(owner));
+  }
+
+  /**
+   * Returns a grant that would allow the action in a group or transactional id, for an error.
+   *
+   * @param topic if empty, the topic of an existing grant for the action, or else a placeholder
+   */
+  public String grantFor(Action action, Optional<String> topic, String name) {
+    Optional<String> granted =
+        grants.stream()
+            .filter(grant -> grant.action().implies(action))
+            .map(grant -> grant.topic().text())
+            .findFirst();
+    String names = topic.or(() -> granted).orElse("TOPIC") + "@" + name;
+    return action.text() + (names.contains("/") ? ":*/" : ":") + names;
+  }
+
+  /**
+   * Returns whether the action is allowed on all clusters and topics, except possibly the internal
+   * topic. That includes their metrics, but not the groups of other owners.
+   */
   public boolean allowsEverywhere(Action action) {
     return roleAllows(action) || grants.stream().anyMatch(grant -> grant.coversEverything(action));
+  }
+
+  /** Like {@link #allowsEverywhere}, but also in the groups and queues of all owners. */
+  public boolean allowsInAllGroups(Action action) {
+    return roleAllows(action)
+        || grants.stream()
+            .anyMatch(grant -> grant.coversEverything(action) && grant.group().isPresent());
   }
 
   /**
    * Returns whether a producer may use the transactional id, and thereby fence other producers that
    * use it.
+   *
+   * @param idOwner returns empty if the id does not exist. Called only if it decides
    */
-  public boolean allowsTransactionalId(String cluster, String id) {
-    return roleAllows(Action.PRODUCE)
-        || grants.stream()
-            .anyMatch(grant ->
-                grant.action() == Action.PRODUCE
-                    && grant.cluster().matches(cluster)
-                    && grant.group().matches(id));
+  public boolean allowsTransactionalId(
+      String cluster, String id, Supplier<Optional<Owner>> idOwner) {
+    Predicate<Grant> applies =
+        grant -> grant.covers(Action.PRODUCE, Optional.of(cluster), Optional.empty());
+    return roleAllows(Action.PRODUCE) || reaches(applies, id, idOwner);
   }
 
   /** Returns whether objects of the given owner may be used: by that owner, and by operators. */
@@ -222,10 +274,10 @@ public record Permissions(
   public boolean allowsNewQueue(String cluster, String name) {
     return roleAllows(Action.OPERATE)
         || grants.stream()
-            .filter(grant -> !grant.group().equals(NamePattern.ANY))
-            .anyMatch(grant ->
-                grant.covers(
-                    Action.CONSUME, Optional.of(cluster), Optional.empty(), Optional.of(name)));
+            .filter(grant ->
+                grant.matchesGroup(name) && !grant.group().equals(Optional.of(NamePattern.ANY)))
+            .anyMatch(
+                grant -> grant.covers(Action.CONSUME, Optional.of(cluster), Optional.empty()));
   }
 
   private boolean roleAllows(Action action) {

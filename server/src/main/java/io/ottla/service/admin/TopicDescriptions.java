@@ -9,6 +9,7 @@ import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
@@ -89,8 +90,9 @@ final class TopicDescriptions {
         topic.internal(),
         topic.createdAtMs(),
         cluster.view().queuesOf(topic.name()).stream()
+            .filter(queue ->
+                GroupAuthorization.of(authorization, cluster, queue).allowsTopic(topic.name()))
             .map(Queue::name)
-            .filter(queue -> authorization.allowsTopicInGroup(cluster.name(), topic.name(), queue))
             .toList(),
         List.copyOf(partitions));
   }

@@ -18,6 +18,7 @@ import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.service.coordinator.FailureReports.Failure;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
@@ -94,7 +95,8 @@ public final class DescribeConsumerGroups {
     for (DataGroup dataGroup : cluster.dataGroups()) {
       dataGroup.consumerGroups().stream()
           .filter(filter::includes)
-          .filter(group -> resolver.authorization().allowsGroup(cluster, group.name()))
+          .filter(
+              group -> GroupAuthorization.of(resolver.authorization(), cluster, group).isAllowed())
           .forEach(matches::add);
     }
     matches.sort(Comparator.comparing(Group::name));
@@ -109,7 +111,7 @@ public final class DescribeConsumerGroups {
 
   private GroupDescription describe(ServingCluster cluster, String name) {
     AuthorizationContext authorization = resolver.authorization();
-    authorization.checkGroup(cluster, name);
+    GroupAuthorization.of(authorization, cluster, name).check();
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
     GroupPositions positions =
         DescribeOffsets.readPositions(runtime, cluster, name, DescribeOffsets::consumedPartitions);
@@ -149,9 +151,8 @@ public final class DescribeConsumerGroups {
         group.members().values().stream()
             .map(member ->
                 describeMember(
-                    resolver
-                        .authorization()
-                        .withAuthorizedTopics(cluster.name(), group.name(), member),
+                    GroupAuthorization.of(resolver.authorization(), cluster, group)
+                        .withAuthorizedTopics(member),
                     now.toWallMs(
                         lastSeenMs.getOrDefault(
                             new MemberKey(group.name(), member.id()), member.sinceMs()))))
@@ -171,7 +172,7 @@ public final class DescribeConsumerGroups {
       Optional<String> topic = cluster.view().topic(failure.partition().topicId()).map(Topic::name);
       if (topic.isPresent()) {
         boolean mayConsume =
-            consuming.allowsTopicInGroup(cluster.name(), topic.get(), group.name());
+            GroupAuthorization.of(consuming, cluster, group).allowsTopic(topic.get());
         failures.put(
             new PollResult.NamedPartition(topic.get(), failure.partition().partition()),
             new FailedEvent(

@@ -1,6 +1,5 @@
 package io.ottla.service.consumer;
 
-import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
@@ -12,6 +11,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -45,9 +46,10 @@ public final class DescribeConsumers {
   }
 
   /** A group member with the time of its last request. */
-  private record MemberActivity(String cluster, MemberKey key, Member member, long lastSeenMs) {
+  private record MemberActivity(
+      GroupAuthorization group, MemberKey key, Member member, long lastSeenMs) {
     String sortKey() {
-      return PageRequest.keyOf(cluster, key.group(), key.memberId());
+      return PageRequest.keyOf(group.cluster().name(), key.group(), key.memberId());
     }
 
     long topicBytes() {
@@ -81,9 +83,11 @@ public final class DescribeConsumers {
   private List<MemberActivity> listMembers(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> groupFilter) {
     Map<MemberKey, Member> members = new HashMap<>();
+    Map<String, GroupAuthorization> authorizations = new HashMap<>();
     for (Group group : dataGroup.consumerGroups()) {
-      if (groupFilter.orElse(group.name()).equals(group.name())
-          && resolver.authorization().allowsGroup(cluster, group.name())) {
+      var authorization = GroupAuthorization.of(resolver.authorization(), cluster, group);
+      if (groupFilter.orElse(group.name()).equals(group.name()) && authorization.isAllowed()) {
+        authorizations.put(group.name(), authorization);
         group
             .members()
             .forEach((id, member) -> members.put(new MemberKey(group.name(), id), member));
@@ -96,7 +100,7 @@ public final class DescribeConsumers {
     members.forEach((key, member) ->
         activities.add(
             new MemberActivity(
-                cluster.name(),
+                Objects.requireNonNull(authorizations.get(key.group())),
                 key,
                 member,
                 now.toWallMs(lastSeenTimes.getOrDefault(key, member.sinceMs())))));
@@ -105,20 +109,16 @@ public final class DescribeConsumers {
 
   private ConsumerSummary toSummary(MemberActivity activity) {
     Member member = activity.member();
-    AuthorizationContext authorization = resolver.authorization();
     return new ConsumerSummary(
         member.id(),
         DescribeConsumerGroups.consumerId(member),
         activity.key().group(),
-        activity.cluster(),
+        activity.group().cluster().name(),
         member.protocol(),
         MemberClient.of(member),
         member.active(),
         activity.lastSeenMs(),
-        member.subscription().topics().stream()
-            .filter(topic ->
-                authorization.allowsTopicInGroup(activity.cluster(), topic, activity.key().group()))
-            .toList(),
+        member.subscription().topics().stream().filter(activity.group()::allowsTopic).toList(),
         member.owned().size(),
         ownerOf(member));
   }

@@ -45,8 +45,13 @@ public final class ConsumerLookup {
 
     /** Looks up a topic, and checks that the principal may access it in the consumer's group. */
     public Topic topic(String name) {
-      authorization.checkTopic(cluster.name(), name, Optional.of(consumer.group()));
+      inGroup().checkTopics(List.of(name));
       return ConsumerLookup.topic(cluster, name);
+    }
+
+    /** Returns the principal's permissions in the consumer's group. */
+    public GroupAuthorization inGroup() {
+      return GroupAuthorization.of(authorization, cluster, consumer.group());
     }
   }
 
@@ -75,7 +80,7 @@ public final class ConsumerLookup {
         && !authorization.allowsObjectOf(consumer.get().owner())) {
       throw forbidden(consumerRef);
     }
-    if (!authorization.isUnlimited()) {
+    if (!authorization.permissions().allowsInAllGroups(authorization.action())) {
       LeaderRetry.run(cluster.get(), () -> authorize(consumerRef));
     }
     return consumerRef;
@@ -83,11 +88,7 @@ public final class ConsumerLookup {
 
   /** Consumer ids are easy to guess, so the error names neither the group nor the topics. */
   private static ServiceException forbidden(ConsumerRef consumerRef) {
-    boolean isOwner = consumerRef.authorization().owner().equals(consumerRef.consumer().owner());
-    String detail =
-        isOwner
-            ? "missing permission for the group or a topic of consumer %s"
-            : "consumer %s belongs to another owner; create your own consumer";
+    String detail = "consumer %s belongs to another owner; create your own consumer";
     return new ServiceException(ErrorCode.FORBIDDEN, detail.formatted(consumerRef.memberId()));
   }
 
@@ -98,15 +99,16 @@ public final class ConsumerLookup {
   private static void authorize(ConsumerRef consumerRef) {
     ServingCluster cluster = consumerRef.cluster();
     String group = consumerRef.consumer().group();
-    if (!consumerRef.authorization().allowsGroup(cluster, group)) {
-      throw forbidden(consumerRef);
-    }
     Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, group).localLeader();
     if (leader.isEmpty()) {
       throw CoordinatorErrors.noCoordinator(cluster, group).exception();
     }
     List<String> topics = consumerRef.subscribedTopics(leader.get().groups());
-    if (!consumerRef.authorization().allowsTopicsInGroup(cluster.name(), topics, group)) {
+    GroupAuthorization inGroup = consumerRef.inGroup();
+    if (consumerRef.authorization().owner().equals(consumerRef.consumer().owner())) {
+      inGroup.check();
+      inGroup.checkTopics(topics);
+    } else if (!inGroup.isAllowed() || !inGroup.allowsTopics(topics)) {
       throw forbidden(consumerRef);
     }
   }

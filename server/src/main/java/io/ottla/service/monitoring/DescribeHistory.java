@@ -6,6 +6,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.consumer.offset.DescribeOffsets;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
@@ -90,15 +91,12 @@ public final class DescribeHistory {
    */
   public GroupHistory groupProgress(Optional<String> clusterName, String groupName) {
     ServingCluster cluster = resolver.cluster(clusterName);
-    AuthorizationContext authorization = resolver.authorization();
-    authorization.checkGroup(cluster, groupName);
+    var authorization = GroupAuthorization.of(resolver.authorization(), cluster, groupName);
+    authorization.check();
     Group group = LeaderRetry.call(cluster, () -> findGroup(cluster, groupName));
     // Only the totals over all topics are recorded, so they cannot be filtered by permission.
     List<String> topics = List.copyOf(new GroupLags(cluster).topicsOf(group));
-    boolean isAuthorized =
-        topics.stream()
-            .allMatch(
-                topic -> authorization.allowsTopicInGroup(cluster.name(), topic, group.name()));
+    boolean isAuthorized = authorization.allowsTopics(topics);
     Set<UUID> topicIds =
         topics.stream()
             .flatMap(name -> cluster.view().topic(name).stream())

@@ -7,7 +7,9 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster.OfflineState;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.backup.Backups;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;
 import io.ottla.service.monitoring.NodeChecks.GroupDelay;
@@ -233,7 +235,8 @@ public final class DescribeProblems {
               .listCached(cluster).stream()
                   .filter(queue -> scope.includes(QueueChecks.resourceOf(queue)))
                   .toList();
-      problems.addAll(QueueChecks.check(cluster, queues, webhooks));
+      problems.addAll(
+          QueueChecks.check(cluster, queues, webhooks, new Queues(resolver)::readableView));
     }
     return problems;
   }
@@ -244,8 +247,7 @@ public final class DescribeProblems {
     reports.stream()
         .flatMap(report -> report.groups().stream())
         .filter(delay -> delay.cluster().equals(cluster.name()))
-        .filter(delay ->
-            authorization.allowsTopicInGroup(delay.cluster(), delay.topic(), delay.group()))
+        .filter(delay -> isVisible(cluster, delay))
         .forEach(delay ->
             byGroup.merge(delay.group(), delay, BinaryOperator.minBy(GroupDelay.BY_URGENCY)));
     List<HealthProblem> problems = new ArrayList<>();
@@ -262,6 +264,12 @@ public final class DescribeProblems {
       problems.add(HealthProblem.notChecked(cluster.name(), "consumer groups"));
     }
     return problems;
+  }
+
+  /** A missing coordinator is reported separately. */
+  private boolean isVisible(Cluster cluster, GroupDelay delay) {
+    var group = GroupAuthorization.of(authorization, cluster, delay.group());
+    return ServiceResult.of(() -> group.allowsTopic(delay.topic())).toOptional().orElse(false);
   }
 
   private List<HealthProblem> scheduleProblems(Cluster cluster, ProblemScope scope) {

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * Finds the problems of queues and webhooks: the condition that a {@link QueueHealth} or {@link
@@ -37,8 +38,14 @@ final class QueueChecks {
   /**
    * Checks some queues of one cluster. Blocks for their leaders, which it queries in batches, and
    * reads no events.
+   *
+   * @param readable restricts a queue to the partitions whose failure texts may be quoted
    */
-  static List<HealthProblem> check(Cluster cluster, List<ServedQueue> queues, Webhooks webhooks) {
+  static List<HealthProblem> check(
+      Cluster cluster,
+      List<ServedQueue> queues,
+      Webhooks webhooks,
+      UnaryOperator<ServedQueue> readable) {
     Map<UUID, WebhookState> states =
         webhooks.states(queues.stream().filter(QueueChecks::isWebhook).toList());
     List<HealthProblem> problems = new ArrayList<>();
@@ -50,7 +57,10 @@ final class QueueChecks {
       try {
         QueueCounts counts = countsOf(queue, mayWait && isComplete);
         QueueHealth health = QueueHealth.of(queue, counts);
-        problems.addAll(withFailedJobs(queue, counts, conditionOf(queue, counts, health, state)));
+        ServedQueue quotable = readable.apply(queue);
+        problems.addAll(
+            withFailedJobs(
+                queue, quotable, counts, conditionOf(queue, quotable, counts, health, state)));
       } catch (ServiceException _) {
         if (queue.refresh().isPresent()) {
           isComplete = false;
@@ -84,10 +94,13 @@ final class QueueChecks {
   }
 
   private static List<HealthProblem> withFailedJobs(
-      ServedQueue queue, QueueCounts counts, Optional<HealthProblem> condition) {
+      ServedQueue queue,
+      ServedQueue quotable,
+      QueueCounts counts,
+      Optional<HealthProblem> condition) {
     List<HealthProblem> problems = new ArrayList<>(condition.stream().toList());
     if (counts.dead() > 0) {
-      String dead = withError(queue, JobState.DEAD, counts.dead(), "dead letter");
+      String dead = withError(quotable, JobState.DEAD, counts.dead(), "dead letter");
       problems.add(
           problem(queue, ProblemKind.DEAD_LETTERS, "has " + dead)
               .withSince(failedSince(queue, JobState.DEAD))
@@ -97,7 +110,7 @@ final class QueueChecks {
     boolean explainsRetries =
         condition.map(HealthProblem::kind).filter(CAUSES_OF_RETRIES::contains).isPresent();
     if (counts.retrying() > 0 && !explainsRetries) {
-      String predicate = "has " + retries(queue, counts);
+      String predicate = "has " + retries(quotable, counts);
       problems.add(
           withRetryCommands(problem(queue, ProblemKind.RETRYING, predicate))
               .withSince(failedSince(queue, JobState.RETRYING)));
@@ -106,10 +119,14 @@ final class QueueChecks {
   }
 
   private static Optional<HealthProblem> conditionOf(
-      ServedQueue queue, QueueCounts counts, QueueHealth health, WebhookState state) {
+      ServedQueue queue,
+      ServedQueue quotable,
+      QueueCounts counts,
+      QueueHealth health,
+      WebhookState state) {
     if (!health.isLoss() && state == WebhookState.DOWN) {
       return Optional.of(
-          problem(queue, ProblemKind.ENDPOINT_DOWN, "is down: " + retries(queue, counts))
+          problem(queue, ProblemKind.ENDPOINT_DOWN, "is down: " + retries(quotable, counts))
               .withSince(lastSeen(queue, LastSeen::acceptMs))
               .withCommandOnResource("webhook attempts")
               .withCommandOnResource("webhook test")
@@ -138,7 +155,8 @@ final class QueueChecks {
               described(queue, ProblemKind.UNREADABLE, "cannot read some of its events");
           case FAILING ->
               withRetryCommands(
-                      problem(queue, ProblemKind.FAILING, "is failing: " + retries(queue, counts)))
+                      problem(
+                          queue, ProblemKind.FAILING, "is failing: " + retries(quotable, counts)))
                   .withSince(lastSeen(queue, LastSeen::acceptMs));
           case BLOCKED ->
               described(queue, ProblemKind.BLOCKED, "is blocked: " + unfinished(counts));

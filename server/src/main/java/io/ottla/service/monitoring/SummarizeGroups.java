@@ -6,6 +6,7 @@ import io.ottla.service.consumer.DescribeConsumerGroups;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.consumer.GroupLags;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
 import io.ottla.state.group.model.Group;
@@ -83,9 +84,8 @@ public final class SummarizeGroups {
       boolean isPartial =
           topics.removeIf(topic ->
               !topicFilter.orElse(topic).equals(topic)
-                  || !resolver
-                      .authorization()
-                      .allowsTopicInGroup(cluster.name(), topic, group.name()));
+                  || !GroupAuthorization.of(resolver.authorization(), cluster, group)
+                      .allowsTopic(topic));
       Map<String, OptionalLong> byTopic = lags.lagByTopic(group);
       byTopic.keySet().retainAll(topics);
       return new GroupSummary(

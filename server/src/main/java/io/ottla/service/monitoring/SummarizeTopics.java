@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.service.consumer.GroupLags;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.Interval;
 import io.ottla.service.monitoring.history.TrafficSample;
@@ -75,7 +76,7 @@ public final class SummarizeTopics {
       Map<String, OptionalLong> lags = groupLags.lagByTopic(group);
       lags.keySet()
           .removeIf(topic ->
-              !resolver.authorization().allowsTopicInGroup(cluster.name(), topic, group.name()));
+              !GroupAuthorization.of(resolver.authorization(), cluster, group).allowsTopic(topic));
       Map<String, Long> maxLags = group.hasActiveMembers() ? activeLags : idleLags;
       lags.forEach(
           (topic, lag) -> lag.ifPresent(events -> maxLags.merge(topic, events, Math::max)));

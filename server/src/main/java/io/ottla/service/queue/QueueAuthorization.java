@@ -6,6 +6,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.state.metadata.Queue;
 import java.util.List;
 import java.util.Optional;
@@ -30,15 +31,31 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
   void checkMissing(String name) {
     if (!mayKnowExistence(name)) {
       throw forbidden(
-          "queue %s does not exist, or permission for its topics is missing"
-              .formatted(ServiceError.abbreviate(name)));
+          "queue %s does not exist, or permission for it is missing; %s"
+              .formatted(ServiceError.abbreviate(name), remedy(name)));
     }
   }
 
   private boolean mayKnowExistence(String name) {
     return context.permissions().allowsEverywhere(Action.DESCRIBE)
         || context.permissions().allowsNewQueue(cluster.name(), name)
-        || allowsWebhook(name, Optional.empty());
+        || forName(Action.MANAGE_WEBHOOK, name).isAllowed();
+  }
+
+  private String remedy(String name) {
+    return "add the grant "
+        + context
+            .permissions()
+            .grantFor(context.action(), Optional.empty(), ServiceError.abbreviate(name));
+  }
+
+  /**
+   * Throws {@code FORBIDDEN} unless the grants cover the name and the topics, if it were unused.
+   */
+  void checkName(String name, List<String> topics) {
+    GroupAuthorization unused = forName(context.action(), name);
+    unused.check();
+    unused.checkTopics(topics);
   }
 
   /**
@@ -55,8 +72,8 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
       checkManage(queue);
     } else if (!isVisible(queue)) {
       throw forbidden(
-          "missing permission: %s a topic of queue %s"
-              .formatted(context.action().text(), queue.name()));
+          "missing permission: %s a topic of queue %s; %s"
+              .formatted(context.action().text(), queue.name(), remedy(queue.name())));
     }
   }
 
@@ -67,14 +84,14 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
   /** Returns whether the context's action is allowed on at least one topic of the queue. */
   private boolean isVisible(Queue queue) {
     return queue.sources().isEmpty()
-        ? context.allowsGroup(cluster, queue.name())
+        ? in(context.action(), queue).isAllowed()
         : queue.sources().stream().anyMatch(source -> allowsTopic(queue, source.topic()));
   }
 
   /** Checks that a queue with this name may be created. Its topics are authorized separately. */
   void checkCreate(String name) {
     if (context.action() == Action.MANAGE_WEBHOOK) {
-      if (!mayManageWebhook(name, List.of())) {
+      if (!forName(Action.MANAGE_WEBHOOK, name).isAllowed()) {
         throw webhookForbidden(name);
       }
     } else if (!context.permissions().allowsNewQueue(cluster.name(), name)) {
@@ -104,7 +121,7 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
       return true;
     }
     return queue.webhook().isPresent()
-        ? mayManageWebhook(queue.name(), queue.topics())
+        ? mayManageWebhook(queue)
         : context.owner().equals(queue.owner())
             && queue.topics().stream().allMatch(topic -> allowsTopic(queue, topic));
   }
@@ -124,24 +141,33 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
                 .formatted(queue.name()));
   }
 
-  /** A webhook is managed by all principals whose grants cover it, regardless of its owner. */
-  private boolean mayManageWebhook(String name, List<String> topics) {
+  /** A webhook is managed by all principals whose grants cover it. */
+  private boolean mayManageWebhook(Queue queue) {
     var consumer = new AuthorizationContext(context.permissions(), Action.CONSUME);
-    return allowsWebhook(name, Optional.empty())
-        && topics.stream()
-            .allMatch(topic ->
-                allowsWebhook(name, Optional.of(topic))
-                    && consumer.allowsTopic(cluster.name(), topic));
+    GroupAuthorization managing = in(Action.MANAGE_WEBHOOK, queue);
+    return managing.isAllowed()
+        && managing.allowsTopics(queue.topics())
+        && queue.topics().stream().allMatch(topic -> consumer.allowsTopic(cluster.name(), topic));
   }
 
-  private boolean allowsWebhook(String name, Optional<String> topic) {
-    return context
-        .permissions()
-        .allows(Action.MANAGE_WEBHOOK, Optional.of(cluster.name()), topic, Optional.of(name));
+  /** Returns whether the principal may see what a queue's events contain, whatever the action. */
+  boolean mayRead(Queue queue, String topic) {
+    return in(Action.CONSUME, queue).allowsTopic(topic)
+        || (queue.webhook().isPresent() && mayManageWebhook(queue));
   }
 
-  private boolean allowsTopic(Queue queue, String topic) {
-    return context.allowsTopicInGroup(cluster.name(), topic, queue.name());
+  boolean allowsTopic(Queue queue, String topic) {
+    return GroupAuthorization.of(context, cluster, queue).allowsTopic(topic);
+  }
+
+  private GroupAuthorization in(Action action, Queue queue) {
+    return GroupAuthorization.of(
+        new AuthorizationContext(context.permissions(), action), cluster, queue);
+  }
+
+  private GroupAuthorization forName(Action action, String name) {
+    return new GroupAuthorization(
+        new AuthorizationContext(context.permissions(), action), cluster, name, Optional::empty);
   }
 
   private static ServiceException webhookForbidden(String name) {

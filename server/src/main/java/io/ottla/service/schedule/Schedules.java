@@ -327,7 +327,7 @@ public final class Schedules {
   }
 
   private void requireTopicPermission(ServingCluster cluster, String topic) {
-    publisher.authorization().checkTopic(cluster.name(), topic, Optional.empty());
+    publisher.authorization().checkTopic(cluster.name(), topic);
   }
 
   /** Deletes a schedule. Its events are not affected. */

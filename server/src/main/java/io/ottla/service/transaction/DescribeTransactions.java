@@ -6,10 +6,14 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.ClockReading;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Owner;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.state.transaction.TransactionalId;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Lists the open Kafka transactions and the partitions whose last stable offset they hold back.
@@ -30,13 +34,14 @@ public record DescribeTransactions(TopicResolver resolver) {
   /**
    * Returns whether the principal may see the transactional id regardless of the topics it writes
    * to.
+   *
+   * @param owner empty if the id does not exist
    */
-  public boolean canDescribe(ServingCluster cluster, String transactionalId) {
-    return resolver.authorization().isUnlimited()
-        || resolver
-            .authorization()
-            .permissions()
-            .allowsTransactionalId(cluster.name(), transactionalId);
+  public boolean canDescribe(
+      ServingCluster cluster, String transactionalId, Optional<Owner> owner) {
+    Permissions permissions = resolver.authorization().permissions();
+    return permissions.allowsInAllGroups(Action.DESCRIBE)
+        || permissions.allowsTransactionalId(cluster.name(), transactionalId, () -> owner);
   }
 
   /**
@@ -85,7 +90,9 @@ public record DescribeTransactions(TopicResolver resolver) {
                 Instant.ofEpochMilli(now.toWallMs(id.phaseStartMs())),
                 blockedPartitions(cluster, reports, id.producer().producerId())))
         .filter(description ->
-            !description.partitions().isEmpty() || canDescribe(cluster, description.id().name()))
+            !description.partitions().isEmpty()
+                || canDescribe(
+                    cluster, description.id().name(), Optional.of(description.id().owner())))
         .toList();
   }
 

@@ -7,6 +7,8 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.metadata.Names;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -106,9 +109,22 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
       ProducerKey producer,
       int group,
       boolean mayBegin) {
-    TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
+    // The group knows only producer ids, whereas the permission is for the transactional id.
+    VerifiedProducers verified = coordinators.verifiedProducers();
+    Optional<OpenTransaction> current =
+        openTransactions(cluster, group)
+            .flatMap(all -> all.find(producer.producerId()))
+            .filter(found -> found.producer().equals(producer))
+            .filter(_ -> verified.contains(cluster.id(), producer.producerId(), transactionalId));
+    TransactionCoordinator coordinator =
+        authorizedCoordinator(cluster, transactionalId, current.map(OpenTransaction::owner));
     WritePermit permit =
-        addParticipantIfNeeded(cluster, coordinator, transactionalId, producer, group, mayBegin);
+        current.isPresent()
+            ? new WritePermit(TransactionResult.DONE, current.get().transactionNumber())
+            : requestPermit(coordinator, transactionalId, producer, group, mayBegin);
+    if (current.isEmpty() && permit.result() == TransactionResult.DONE) {
+      verified.add(cluster.id(), producer.producerId(), transactionalId);
+    }
     long number = permit.transactionNumber();
     boolean mayHaveEvictedFence =
         permit.result() == TransactionResult.DONE
@@ -132,29 +148,6 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
         .dataGroup(group)
         .localLeader()
         .map(leader -> leader.transactions().openTransactions());
-  }
-
-  private WritePermit addParticipantIfNeeded(
-      ServingCluster cluster,
-      TransactionCoordinator coordinator,
-      String transactionalId,
-      ProducerKey producer,
-      int group,
-      boolean mayBegin) {
-    Optional<OpenTransaction> open =
-        openTransactions(cluster, group).flatMap(all -> all.find(producer.producerId()));
-    // The group knows only producer ids, whereas the permission is for the transactional id.
-    VerifiedProducers verified = coordinators.verifiedProducers();
-    if (open.isPresent()
-        && open.get().producer().equals(producer)
-        && verified.contains(cluster.id(), producer.producerId(), transactionalId)) {
-      return new WritePermit(TransactionResult.DONE, open.get().transactionNumber());
-    }
-    WritePermit permit = requestPermit(coordinator, transactionalId, producer, group, mayBegin);
-    if (permit.result() == TransactionResult.DONE) {
-      verified.add(cluster.id(), producer.producerId(), transactionalId);
-    }
-    return permit;
   }
 
   private WritePermit requestPermit(
@@ -253,14 +246,25 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
 
   private TransactionCoordinator authorizedCoordinator(
       ServingCluster cluster, String transactionalId) {
-    if (!permissions.allowsTransactionalId(cluster.name(), transactionalId)) {
-      throw new ServiceException(
-          ErrorCode.FORBIDDEN, "you do not have permission to use this transactional id");
-    }
+    return authorizedCoordinator(cluster, transactionalId, Optional.empty());
+  }
+
+  /** Asks the coordinator for the id's owner only if that is unknown and decides. */
+  private TransactionCoordinator authorizedCoordinator(
+      ServingCluster cluster, String transactionalId, Optional<Owner> knownOwner) {
     if (!Names.isLabel(transactionalId)) {
       throw new ServiceException(
           ErrorCode.INVALID_REQUEST, "a transactional id must have 1 to 249 printable characters");
     }
-    return coordinators.coordinatorFor(cluster, transactionalId);
+    TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
+    Supplier<Optional<Owner>> owner =
+        () -> knownOwner.or(() -> coordinator.findOwner(transactionalId));
+    if (!permissions.allowsTransactionalId(cluster.name(), transactionalId, owner)) {
+      throw new ServiceException(
+          ErrorCode.FORBIDDEN,
+          "you do not have permission to use this transactional id; add the grant "
+              + permissions.grantFor(Action.PRODUCE, Optional.empty(), transactionalId));
+    }
+    return coordinator;
   }
 }

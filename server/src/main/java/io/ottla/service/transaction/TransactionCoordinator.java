@@ -5,6 +5,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.state.datagroup.CommandResult;
@@ -117,6 +118,19 @@ final class TransactionCoordinator {
     return group
         .localLeader()
         .flatMap(leader -> leader.transactions().table().find(transactionalId));
+  }
+
+  /**
+   * Returns the owner of a transactional id, or empty if the id does not exist. A remote leader
+   * reports the id with the result of every step, so it is sent one that cannot have an effect.
+   */
+  Optional<Owner> findOwner(String transactionalId) {
+    var noOp = new ApplyStep(transactionalId, new ForceAbort(-1, false), OptionalLong.empty());
+    return group
+        .localLeader()
+        .map(leader -> leader.transactions().table().find(transactionalId))
+        .orElseGet(() -> submit(noOp).id())
+        .map(TransactionalId::owner);
   }
 
   /** Submits a command to the group's leader, local or remote, and blocks for the result. */

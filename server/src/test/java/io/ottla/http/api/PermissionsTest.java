@@ -201,7 +201,7 @@ class PermissionsTest {
 
   private static final Map<String, List<String>> GRANTS =
       Map.of(
-          "d", List.of("describe:orders"),
+          "d", List.of("describe:orders@*"),
           "r", List.of("consume:orders@billing"),
           "w", List.of("produce:orders"),
           "s", List.of("produce:other", "consume:other@other", "describe:other@other"));
@@ -346,7 +346,7 @@ class PermissionsTest {
   @Test
   void errorOfAFailedEventRequiresPermissionToConsumeIt() throws Exception {
     createToken("fails", Permissions.parse("consume:failing@fails"));
-    createToken("watches", Permissions.parse("describe:failing"));
+    createToken("watches", Permissions.parse("describe:failing@*"));
     assertThat(status("a", "POST /topic?name=failing&partitions=1")).isEqualTo(201);
     assertThat(status("a", "POST /events {\"topic\":\"failing\",\"value\":1}")).isEqualTo(201);
     String id = consumerId("fails", "{\"topics\":[\"failing\"],\"group\":\"fails\"}");

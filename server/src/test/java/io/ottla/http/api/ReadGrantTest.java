@@ -454,7 +454,7 @@ class ReadGrantTest {
             .audience("ottla")
             .subject(user)
             .expirationTime(Date.from(now.plus(Duration.ofMinutes(lifetimeMinutes))))
-            .claim("groups", groups)
+            .claim("groups", List.of(groups.split(" ")))
             .claim("teams", List.of("red"))
             .build();
     var token = new SignedJWT(new JWSHeader(JWSAlgorithm.ES256), claims);

@@ -127,15 +127,19 @@ class ApiAuthorizationTest {
         CHANGES_DEFINITIONS.contains(key)
             ? Action.OPERATE
             : ApiPermission.of(key).action().orElseThrow();
-    return (!needsTransactionalId || permissions.allowsTransactionalId("c1", "t"))
-        && permissions.allows(action, Optional.of("c1"), apiCase.topic(), apiCase.group());
+    return (!needsTransactionalId || permissions.allowsTransactionalId("c1", "t", Optional::empty))
+        && apiCase
+            .group()
+            .map(group ->
+                permissions.allowsInGroup(action, "c1", apiCase.topic(), group, Optional::empty))
+            .orElseGet(() -> permissions.allows(action, Optional.of("c1"), apiCase.topic()));
   }
 
   @Test
   void eachApiRequiresPermissionOfEquivalentHttpRoute() {
     List<String> mismatches = new ArrayList<>();
     for (String grant :
-        List.of("describe:another", "describe:*", "consume:*", "produce:*", "operator")) {
+        List.of("describe:another", "describe:*@*", "consume:*@*", "produce:*@*", "operator")) {
       Permissions permissions = Permissions.parse(grant);
       for (ApiCase apiCase : SAMPLES.allCases()) {
         Errors error = error(apiCase, grant);

@@ -53,7 +53,9 @@ class ForeignObjectsTest {
           "same-topic",
           "produce:mine@mine-* produce:orders@mine-* consume:orders@mine-*",
           "any-group",
-          "produce:mine@mine-* consume:mine");
+          "produce:mine@mine-* consume:mine@*",
+          "no-pattern",
+          "produce:mine consume:mine consume:orders describe:orders");
 
   /** Requests that must fail with 403. Words with a dollar sign stand for the victim's ids. */
   private static final String FORBIDDEN =
@@ -298,7 +300,15 @@ class ForeignObjectsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"other-topic", "same-topic", "any-group", "reader", "reader-and-more"})
+  @ValueSource(
+      strings = {
+        "other-topic",
+        "same-topic",
+        "any-group",
+        "no-pattern",
+        "reader",
+        "reader-and-more"
+      })
   void httpRoutesNeitherChangeNorRevealForeignObjects(String attacker) throws Exception {
     List<String> before = victimState();
     List<String> violations = new ArrayList<>();
@@ -320,7 +330,15 @@ class ForeignObjectsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"other-topic", "same-topic", "any-group", "reader", "reader-and-more"})
+  @ValueSource(
+      strings = {
+        "other-topic",
+        "same-topic",
+        "any-group",
+        "no-pattern",
+        "reader",
+        "reader-and-more"
+      })
   void kafkaApisNeitherChangeNorRevealForeignObjects(String attacker) throws Exception {
     List<String> violations = new ArrayList<>();
     for (SampleRequests samples :
@@ -336,7 +354,7 @@ class ForeignObjectsTest {
         AbstractResponse response = server.kafka(attacker, sample.version(), sample.body());
         boolean mustFail =
             sample.topic().equals(Optional.of("victim-topic"))
-                || (sample.group().isPresent() && !attacker.equals("any-group"));
+                || (sample.group().isPresent() && !mayUseGroup(attacker, sample));
         if ((mustFail && KafkaAudit.primaryError(response) == Errors.NONE)
             || reveals(attacker, sample.body().toString(), response.data().toString())) {
           violations.add(sample.body() + ": " + response.data());
@@ -370,6 +388,14 @@ class ForeignObjectsTest {
         .isSubsetOf(kafkaCases(samples("t", "g")).stream().map(ApiCase::key).toList());
   }
 
+  /** As a consumer group, the name of a queue is unused, and so open to a grant without pattern. */
+  private static boolean mayUseGroup(String attacker, ApiCase sample) {
+    boolean isUnused =
+        List.of("victim-queue", "victim-hook").contains(sample.group().orElseThrow())
+            && !sample.key().name().contains("SHARE");
+    return attacker.equals("any-group") || (attacker.equals("no-pattern") && isUnused);
+  }
+
   private static boolean matches(Route route, String method, String path) {
     return route.method().equals(method)
         && route.matches(List.of(path.substring(1).split("/", -1)));
@@ -397,7 +423,7 @@ class ForeignObjectsTest {
 
   /**
    * Returns whether a response has a name of the victim that the attacker neither sent nor may see.
-   * A grant without a group pattern covers all named consumer groups and their member lists.
+   * The pattern {@code @*} covers all named consumer groups and their member lists.
    */
   private static boolean reveals(String attacker, String request, String response) {
     List<String> visible =

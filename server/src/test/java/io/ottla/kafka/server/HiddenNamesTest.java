@@ -33,7 +33,7 @@ class HiddenNamesTest {
                 "guesser", "produce:orders consume:orders",
                 "elsewhere", "consume:orders consume:c2/secret-*",
                 "creator", "consume:orders@secret-*",
-                "reader", "consume:*"));
+                "reader", "consume:*@*"));
     server.ok("root", "POST /topic {'name':'secret-data','partitions':1}");
     server.ok("root", "POST /queue {'name':'secret-jobs','topics':['secret-data']}");
     server.ok(

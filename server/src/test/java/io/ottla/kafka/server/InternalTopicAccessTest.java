@@ -24,7 +24,7 @@ class InternalTopicAccessTest {
   private static final Map<String, String> PERMISSIONS =
       Map.of(
           "operator", "operator",
-          "exact", "consume:" + TOPIC,
+          "exact", "consume:" + TOPIC + "@*",
           "own-groups", "consume:*@mine-* webhook:*@mine-*",
           "all-topics", "consume:*",
           "reader", "read:*",

@@ -46,13 +46,15 @@ class OwnershipTest {
                 "bob",
                 "produce:*@bob-*" + GRANTS,
                 "reader",
-                "consume:*",
+                "consume:*@*",
                 "app",
                 "webhook:*@customer-* consume:extra",
                 "monitor",
-                "describe:*",
+                "describe:*@*",
                 "clerk",
-                "consume:orders"));
+                "consume:orders",
+                "plain",
+                "produce:* consume:* describe:* webhook:*"));
     server.ok("root", "POST /topic {'name':'extra','partitions':1}");
     server.ok("root", "POST /topic {'name':'private','partitions':1}");
   }
@@ -198,6 +200,94 @@ class OwnershipTest {
     assertThat(server.ok("monitor", "GET /queue/keyed").at("/blocked_keys/0").propertyNames())
         .contains("offset")
         .doesNotContain("key", "key_base64");
+  }
+
+  @Test
+  void grantWithoutPatternReachesOnlyOwnGroups() throws Exception {
+    String reset = "POST /offset {'group':'%s','topic':'orders','to':'earliest'}";
+    server.ok("ada", reset.formatted("team-billing"));
+    server.ok("clerk", "GET /events?topic=orders&group=clerks&wait_ms=0");
+
+    server.ok("clerk", "POST /consumer {'topics':['orders'],'group':'clerks'}");
+    server.ok("clerk", "GET /group/clerks");
+    assertThat(server.ok("clerk", "GET /group").findValuesAsString("group"))
+        .containsExactly("clerks");
+    assertNeedsGrant("clerk", reset.formatted("team-billing"), "consume:orders@team-billing");
+    assertNeedsGrant(
+        "clerk", "GET /events?topic=orders&group=team-billing", "consume:orders@team-billing");
+    assertNeedsGrant("clerk", "GET /group/team-billing", "describe:orders@team-billing");
+    assertForbidden("plain", "GET /offset?group=clerks");
+    server.ok("reader", "GET /offset?group=clerks");
+  }
+
+  @Test
+  void grantWithoutPatternReachesOnlyOwnQueues() throws Exception {
+    server.ok("ada", "POST /queue {'name':'team-invoices','topics':['orders']}");
+    String take = "POST /queue/team-invoices/take {'wait_ms':0}";
+
+    assertNeedsGrant("clerk", take, "consume:orders@team-invoices");
+    assertNeedsGrant("plain", take, "consume:*@team-invoices");
+    assertForbidden("plain", "GET /queue/team-invoices");
+    assertForbidden("plain", 1, queue("team-invoices", "orders").joinShareGroup());
+    for (String listing : List.of("GET /queue", "GET /topic/orders", "GET /problems")) {
+      assertThat(server.ok("plain", listing).toString()).doesNotContain("team-invoices");
+    }
+
+    server.ok("root", "PATCH /queue/team-invoices {'owner':'token:clerk'}");
+    server.ok("clerk", take);
+  }
+
+  @Test
+  void grantWithoutPatternReachesOnlyOwnWebhooks() throws Exception {
+    String create =
+        "POST /webhook {'name':'%s','topics':['extra'],'url':'https://8.8.8.8/','filter':'1 == 2'}";
+    server.ok("app", create.formatted("customer-foreign"));
+    server.ok("plain", create.formatted("own"));
+
+    assertThat(server.ok("plain", "GET /webhook").findValuesAsString("name"))
+        .containsExactly("own");
+    assertNeedsGrant("plain", "DELETE /webhook/customer-foreign", "webhook:TOPIC@customer-foreign");
+    server.ok("plain", "DELETE /webhook/own?force=true");
+    server.ok("app", "DELETE /webhook/customer-foreign?force=true");
+  }
+
+  @Test
+  void grantWithoutPatternReachesOnlyOwnTransactionalIds() {
+    long id = server.initProducerId("ada", producer("ada-2", -1).initTransactions());
+    long ownId = server.initProducerId("plain", producer("own", -1).initTransactions());
+    assertThat(server.kafkaError("ada", 12, producer("ada-2", id).produce(true, 0)))
+        .isEqualTo(Errors.NONE);
+
+    assertThat(server.kafkaError("plain", 4, producer("ada-2", -1).initTransactions()))
+        .isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    assertThat(server.kafkaError("plain", 12, producer("ada-2", id).produce(true, 1)))
+        .isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+
+    assertThat(server.kafkaError("ada", 12, producer("ada-2", id).produce(true, 1)))
+        .isEqualTo(Errors.NONE);
+    for (int sequence = 0; sequence < 2; sequence++) {
+      assertThat(server.kafkaError("plain", 12, producer("own", ownId).produce(true, sequence)))
+          .isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
+  void failureTextsAreShownOnlyToThoseWhoMayConsume() throws Exception {
+    server.ok("root", "POST /topic {'name':'cards','partitions':1}");
+    server.ok("root", "POST /queue {'name':'cards','topics':['cards']}");
+    server.ok("root", "POST /events {'topic':'cards','value':1}");
+    String lease =
+        server.ok("reader", "POST /queue/cards/take {'wait_ms':30000}").get("lease").asString();
+    server.ok(
+        "reader",
+        "POST /queue/cards/ack {'reject':'%s','reason':'declined for Lovelace'}".formatted(lease));
+
+    for (String request : List.of("GET /queue/cards", "GET /queue", "GET /problems")) {
+      assertThat(server.ok("reader", request).toString()).contains("Lovelace");
+      assertThat(server.ok("monitor", request).toString())
+          .contains("cards")
+          .doesNotContain("Lovelace");
+    }
   }
 
   @Test
@@ -374,6 +464,12 @@ class OwnershipTest {
     assertThat(server.kafkaError(caller, version, request))
         .as("%s: %s", caller, request)
         .isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+  }
+
+  private static void assertNeedsGrant(String caller, String request, String grant)
+      throws Exception {
+    assertForbidden(caller, request);
+    assertThat(server.http(caller, request).body()).contains(grant);
   }
 
   private static void assertForbidden(String caller, String request) throws Exception {

@@ -6,15 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.security.authorization.Permissions.Role;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GrantTest {
+  private static final Owner ME = new Owner("token:me");
+  private static final Supplier<Optional<Owner>> FOREIGN =
+      () -> Optional.of(new Owner("token:other"));
+
   private static boolean allows(String grant, Action action, String topic, String group) {
-    return Permissions.of(List.of(Grant.parse(grant)))
-        .allows(action, Optional.of("c1"), Optional.of(topic), Optional.ofNullable(group));
+    Permissions permissions = Permissions.parse(grant);
+    return group == null
+        ? permissions.allows(action, Optional.of("c1"), Optional.of(topic))
+        : permissions.allowsInGroup(action, "c1", Optional.of(topic), group, FOREIGN);
   }
 
   @ParameterizedTest
@@ -23,6 +30,8 @@ class GrantTest {
         "produce:orders",
         "consume:orders-*",
         "describe:*",
+        "describe:*@*",
+        "consume:*/orders@team/billing",
         "consume:c1/orders@billing",
         "consume:c1/*@billing-*",
         "consume:c*/orders-*"
@@ -88,13 +97,44 @@ class GrantTest {
 
   @Test
   void topicAndGroupMustMatchSameGrant() {
-    Permissions permissions =
-        Permissions.of(List.of(Grant.parse("consume:a@x"), Grant.parse("consume:b@y")));
+    assertThat(allows("consume:a@x consume:b@y", Action.CONSUME, "a", "y")).isFalse();
+    assertThat(allows("consume:a consume:b@y", Action.CONSUME, "a", "y")).isFalse();
+  }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'', token:me, true",
+    "'', , true",
+    "'', token:other, false",
+    "'', anonymous, false",
+    "@*, token:other, true",
+    "@bill*, token:other, true",
+    "@shop, token:me, false"
+  })
+  void grantWithoutPatternReachesOnlyOwnAndUnusedNames(
+      String suffix, String owner, boolean isAllowed) {
+    Supplier<Optional<Owner>> found = () -> Optional.ofNullable(owner).map(Owner::new);
+
+    for (Action action : List.of(Action.CONSUME, Action.DESCRIBE, Action.MANAGE_WEBHOOK)) {
+      Permissions permissions = Permissions.parse(action.text() + ":t" + suffix).assignedTo(ME);
+      assertThat(permissions.allowsInGroup(action, "c1", Optional.of("t"), "billing", found))
+          .isEqualTo(isAllowed);
+    }
     assertThat(
-            permissions.allows(
-                Action.CONSUME, Optional.of("c1"), Optional.of("a"), Optional.of("y")))
-        .isFalse();
+            Permissions.parse("produce:t" + suffix)
+                .assignedTo(ME)
+                .allowsTransactionalId("c1", "billing", found))
+        .isEqualTo(isAllowed);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"billing", "team/billing"})
+  void suggestedGrantAllowsWhatWasDenied(String group) {
+    String grant =
+        Permissions.parse("produce:mail consume:orders")
+            .grantFor(Action.CONSUME, Optional.empty(), group);
+
+    assertThat(allows(grant, Action.CONSUME, "orders", group)).isTrue();
   }
 
   @Test
@@ -121,9 +161,9 @@ class GrantTest {
   @Test
   void produceGrantRestrictsTransactionalIds() {
     Permissions permissions = Permissions.parse("produce:c1/orders@shop-* consume:orders@billing");
-    assertThat(permissions.allowsTransactionalId("c1", "shop-1")).isTrue();
-    assertThat(permissions.allowsTransactionalId("c2", "shop-1")).isFalse();
-    assertThat(permissions.allowsTransactionalId("c1", "billing")).isFalse();
+    assertThat(permissions.allowsTransactionalId("c1", "shop-1", FOREIGN)).isTrue();
+    assertThat(permissions.allowsTransactionalId("c2", "shop-1", FOREIGN)).isFalse();
+    assertThat(permissions.allowsTransactionalId("c1", "billing", FOREIGN)).isFalse();
   }
 
   @Test

@@ -185,8 +185,7 @@ final class EventsQuery {
     }
     Permissions permissions = request.permissions();
     if (!permissions.hasGrant(Action.READ)
-        || permissions.allows(
-            Action.CONSUME, fields.text("cluster"), fields.text("topic"), Optional.empty())) {
+        || permissions.allows(Action.CONSUME, fields.text("cluster"), fields.text("topic"))) {
       return Source.CONSUMER;
     }
     for (String field : CONSUMER_FIELDS) {

@@ -62,7 +62,8 @@ public record FailuresJson(
     }
   }
 
-  public static FailuresJson of(ServedQueue queue) {
+  /** Describes a queue. Only the partitions of {@code readable} have recent failures. */
+  public static FailuresJson of(ServedQueue queue, ServedQueue readable) {
     List<Failures> byPartition = queue.awaitLeaders(ServedQueue::failures);
     List<FailureJson> recent = new ArrayList<>();
     List<BlockingJson> blocking = new ArrayList<>();
@@ -70,7 +71,9 @@ public record FailuresJson(
     for (int i = 0; i < byPartition.size(); i++) {
       QueuePartition partition = queue.partitions().get(i);
       Failures failures = byPartition.get(i);
-      failures.recent().forEach(failure -> recent.add(FailureJson.of(partition, failure)));
+      if (readable.filter().test(partition)) {
+        failures.recent().forEach(failure -> recent.add(FailureJson.of(partition, failure)));
+      }
       failures.blocking().ifPresent(event -> blocking.add(BlockingJson.of(partition, event)));
       failures.filterError().ifPresent(error -> filterErrors.add(Map.entry(partition, error)));
     }

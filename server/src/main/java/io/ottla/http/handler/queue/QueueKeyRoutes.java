@@ -10,8 +10,6 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.security.authorization.Action;
-import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.queue.ScannedQueues;
 import io.ottla.service.queue.ScannedQueues.KeyBacklog;
@@ -67,13 +65,11 @@ public final class QueueKeyRoutes {
 
   /** A key is part of an event, so it is included only for a principal that may consume it. */
   static List<BlockedKeyJson> blockedKeys(
-      Services services, Permissions permissions, ServedQueue queue) {
+      Services services, ServedQueue queue, ServedQueue readable) {
     List<BlockedKeyJson> keys = new ArrayList<>();
     for (KeyBacklog backlog : queue.awaitLeaders(ScannedQueues::largestBacklogs)) {
       Optional<byte[]> key =
-          services
-              .queues(permissions, Action.CONSUME)
-              .authorizedView(queue.cluster(), queue.queue())
+          readable
               .partition(backlog.partition().topic().name(), backlog.partition().key().partition())
               .flatMap(partition ->
                   services.queueReader().readKey(partition, backlog.key().headOffset()))

@@ -91,7 +91,8 @@ public final class QueueRoutes {
       Queue queue = servedQueue.queue();
       QueueSettings settings = queue.settings();
       QueueCounts counts = servedQueue.awaitLeaders(ServedQueue::totalCounts);
-      FailuresJson failures = FailuresJson.of(servedQueue);
+      ServedQueue readable = services.queues(permissions, DESCRIBE).readableView(servedQueue);
+      FailuresJson failures = FailuresJson.of(servedQueue, readable);
       LastSeen lastSeen = servedQueue.awaitLeaders(ServedQueue::lastSeen);
       return new QueueJson(
           queue.name(),
@@ -113,7 +114,7 @@ public final class QueueRoutes {
               .map(Instant::ofEpochMilli),
           CountsJson.of(servedQueue, counts),
           failures,
-          QueueKeyRoutes.blockedKeys(services, permissions, servedQueue),
+          QueueKeyRoutes.blockedKeys(services, servedQueue, readable),
           isChange ? Optional.empty() : Optional.of(countsByTopic(servedQueue)));
     }
 

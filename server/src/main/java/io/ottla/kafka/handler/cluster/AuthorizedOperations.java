@@ -30,12 +30,11 @@ final class AuthorizedOperations {
     Optional<String> clusterName = Optional.of(cluster);
     Optional<String> any = Optional.empty();
     return bitsIf(
-            permissions.allows(Action.DESCRIBE, clusterName, any, any), DESCRIBE | DESCRIBE_CONFIGS)
-        | bitsIf(permissions.allows(Action.PRODUCE, clusterName, any, any), IDEMPOTENT_WRITE)
+            permissions.allows(Action.DESCRIBE, clusterName, any), DESCRIBE | DESCRIBE_CONFIGS)
+        | bitsIf(permissions.allows(Action.PRODUCE, clusterName, any), IDEMPOTENT_WRITE)
         | bitsIf(
-            permissions.allows(Action.OPERATE, clusterName, any, any),
-            CREATE | ALTER | ALTER_CONFIGS)
-        | bitsIf(permissions.allows(Action.ADMINISTER, clusterName, any, any), CLUSTER_ACTION);
+            permissions.allows(Action.OPERATE, clusterName, any), CREATE | ALTER | ALTER_CONFIGS)
+        | bitsIf(permissions.allows(Action.ADMINISTER, clusterName, any), CLUSTER_ACTION);
   }
 
   /** Returns the authorized operations on a topic. */
@@ -44,12 +43,12 @@ final class AuthorizedOperations {
     Optional<String> topicName = Optional.of(topic);
     Optional<String> any = Optional.empty();
     return bitsIf(
-            permissions.allows(Action.DESCRIBE, clusterName, topicName, any),
+            permissions.allows(Action.DESCRIBE, clusterName, topicName),
             DESCRIBE | DESCRIBE_CONFIGS)
-        | bitsIf(permissions.allows(Action.CONSUME, clusterName, topicName, any), READ)
-        | bitsIf(permissions.allows(Action.PRODUCE, clusterName, topicName, any), WRITE)
+        | bitsIf(permissions.allows(Action.CONSUME, clusterName, topicName), READ)
+        | bitsIf(permissions.allows(Action.PRODUCE, clusterName, topicName), WRITE)
         | bitsIf(
-            permissions.allows(Action.OPERATE, clusterName, topicName, any),
+            permissions.allows(Action.OPERATE, clusterName, topicName),
             CREATE | DELETE | ALTER | ALTER_CONFIGS);
   }
 

@@ -9,8 +9,10 @@ import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
@@ -81,7 +83,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
       case TRANSACTION ->
           call.services()
                   .describeTransactions(call.permissions())
-                  .canDescribe(call.broker().cluster(), key)
+                  .canDescribe(call.broker().cluster(), key, Optional.empty())
               ? dataGroupLeader(call.broker().cluster(), brokers, key)
               : errorResult(
                   key,
@@ -96,7 +98,8 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
     ServingCluster cluster = call.broker().cluster();
     AuthorizationContext authorization =
         new AuthorizationContext(call.client().principal().permissions(), Action.DESCRIBE);
-    if (!authorization.allowsGroup(cluster, group)) {
+    // The coordinator checks the owner with each request.
+    if (!new GroupAuthorization(authorization, cluster, group, Optional::empty).isAllowed()) {
       return errorResult(
           group, Errors.GROUP_AUTHORIZATION_FAILED, "not authorized to access this group");
     }

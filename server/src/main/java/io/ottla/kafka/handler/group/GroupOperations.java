@@ -4,6 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.security.authorization.Action;
+import io.ottla.service.coordinator.GroupAuthorization;
 
 /**
  * Encodes a principal's permissions on a group as Kafka's authorized operations bit field.
@@ -35,6 +36,8 @@ public final class GroupOperations {
       ListenerBroker broker, Client client, String group, Action action, int operation) {
     AuthorizationContext authorization =
         new AuthorizationContext(client.principal().permissions(), action);
-    return authorization.allowsGroup(broker.cluster(), group) ? operation : 0;
+    return GroupAuthorization.of(authorization, broker.cluster(), group).isAllowed()
+        ? operation
+        : 0;
   }
 }

@@ -11,6 +11,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
@@ -72,8 +73,8 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
       Call<TxnOffsetCommitRequestData> call, List<KafkaCommit> commits) {
     var body = call.body();
     ServingCluster cluster = call.broker().cluster();
-    if (!new AuthorizationContext(call.permissions(), Action.CONSUME)
-        .allowsGroup(cluster, body.groupId())) {
+    var consuming = new AuthorizationContext(call.permissions(), Action.CONSUME);
+    if (!GroupAuthorization.of(consuming, cluster, body.groupId()).isAllowed()) {
       return _ -> Errors.GROUP_AUTHORIZATION_FAILED;
     }
     ProducerKey producer = new ProducerKey(body.producerId(), body.producerEpoch());

@@ -70,7 +70,7 @@ public final class Administration {
 
   /** Fails unless the principal may create, alter and delete the topic. */
   public static void authorize(Call<?> call, String topic) {
-    authorization(call).checkTopic(call.broker().cluster().name(), topic, Optional.empty());
+    authorization(call).checkTopic(call.broker().cluster().name(), topic);
   }
 
   /** Returns whether {@link #authorize} succeeds. */

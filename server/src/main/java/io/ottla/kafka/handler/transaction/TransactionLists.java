@@ -57,7 +57,7 @@ final class TransactionLists {
                 tableIfLeader(call, cluster.dataGroup(number))
                     .orElseThrow(() -> DataGroup.noLeader(number)))
             .flatMap(table -> table.all().stream())
-            .filter(id -> service.canDescribe(cluster, id.name()))
+            .filter(id -> service.canDescribe(cluster, id.name(), Optional.of(id.owner())))
             .filter(id -> {
               call.budget().step();
               return matcher.test(id.name());
@@ -100,7 +100,8 @@ final class TransactionLists {
       Optional<TransactionTable> table =
           tableIfLeader(call, GroupCoordinators.dataGroupOf(cluster, name));
       TransactionalId id = table.flatMap(transactions -> transactions.find(name)).orElse(null);
-      if (!service.canDescribe(cluster, name)) {
+      if (!service.canDescribe(
+          cluster, name, Optional.ofNullable(id).map(TransactionalId::owner))) {
         state.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
       } else if (id == null) {
         state.setErrorCode(

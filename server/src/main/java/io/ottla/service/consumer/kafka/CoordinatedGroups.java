@@ -12,6 +12,7 @@ import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.consumer.DeleteGroup;
 import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.ConsumerDescription;
 import io.ottla.state.group.classic.ClassicDescription;
@@ -64,7 +65,9 @@ public final class CoordinatedGroups {
         .groups()
         .forEach(group -> persisted.put(group.name(), group));
     AuthorizationContext authorization = describeResolver.authorization();
-    persisted.keySet().removeIf(name -> !authorization.allowsGroup(cluster, name));
+    persisted
+        .values()
+        .removeIf(group -> !GroupAuthorization.of(authorization, cluster, group).isAllowed());
     return combine(runtime, persisted.values(), classic).stream()
         .filter(group -> !group.isAbsent() && group.persisted().isListed())
         .toList();
@@ -115,7 +118,7 @@ public final class CoordinatedGroups {
    * state.
    */
   public CoordinatedGroup describe(ServingCluster cluster, String name) {
-    describeResolver.authorization().checkGroup(cluster, name);
+    GroupAuthorization.of(describeResolver.authorization(), cluster, name).check();
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
     ClassicDescription classic =
         runtime.decide(context -> context.classic().describe(name, context.nowMs())).value();
@@ -134,17 +137,15 @@ public final class CoordinatedGroups {
   /** Returns the group without the member details that the principal may not see. */
   private Group redactMembers(ServingCluster cluster, Group group) {
     SortedMap<String, Member> members = new TreeMap<>(group.members());
-    members.replaceAll((_, member) ->
-        describeResolver
-            .authorization()
-            .withAuthorizedTopics(cluster.name(), group.name(), member));
+    var authorization = GroupAuthorization.of(describeResolver.authorization(), cluster, group);
+    members.replaceAll((_, member) -> authorization.withAuthorizedTopics(member));
     return new Group(group.name(), group.header(), members, group.offsets());
   }
 
   /** Deletes a group and its committed offsets. Fails if the group has active members. */
   public void delete(ServingCluster cluster, String name) {
     try {
-      operateResolver.authorization().checkGroup(cluster, name);
+      GroupAuthorization.of(operateResolver.authorization(), cluster, name).check();
     } catch (ServiceException e) {
       throw AuditedOperation.begin(OperationType.GROUP_DELETE, name)
           .in(cluster.name())

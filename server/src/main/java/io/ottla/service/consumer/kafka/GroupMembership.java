@@ -13,6 +13,7 @@ import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.group.ConsumerHeartbeatResult;
@@ -155,7 +156,7 @@ public final class GroupMembership {
       return request;
     }
     Predicate<String> isAllowed =
-        topic -> resolver.authorization().allowsTopicInGroup(cluster.name(), topic, group);
+        GroupAuthorization.of(resolver.authorization(), cluster, group)::allowsTopic;
     List<String> topics = patterns.matchingTopics(cluster, pattern);
     return request.withMatches(
         new ResolvedPattern(pattern, topics.stream().filter(isAllowed).toList()));
@@ -176,14 +177,15 @@ public final class GroupMembership {
    */
   private void validateSubscription(ServingCluster cluster, String group, List<String> topics) {
     ConsumerRegistration.validateGroupName(Optional.of(group));
-    resolver.authorization().checkGroup(cluster, group);
-    resolver.authorization().checkTopics(cluster.name(), topics, group);
+    var authorization = GroupAuthorization.of(resolver.authorization(), cluster, group);
+    authorization.check();
+    authorization.checkTopics(topics);
     ConsumerRegistration.checkNotQueue(cluster, group);
   }
 
   private void authorizeGroup(
       ServingCluster cluster, String group, List<RequestingMember> requesters) {
-    resolver.authorization().checkGroup(cluster, group);
+    GroupAuthorization.of(resolver.authorization(), cluster, group).check();
     authorizeMembers(cluster, group, requesters);
   }
 
@@ -194,7 +196,7 @@ public final class GroupMembership {
   private void authorizeMembers(
       ServingCluster cluster, String name, List<RequestingMember> requesters) {
     AuthorizationContext authorization = resolver.authorization();
-    if (authorization.isUnlimited()) {
+    if (authorization.permissions().allowsInAllGroups(authorization.action())) {
       return;
     }
     Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, name).localLeader();
@@ -204,8 +206,8 @@ public final class GroupMembership {
     Group group = leader.get().groups().group(name).orElse(Group.empty(name));
     Predicate<Member> isDenied =
         member ->
-            !authorization.allowsTopicsInGroup(
-                cluster.name(), member.subscription().topics(), name);
+            !GroupAuthorization.of(authorization, cluster, group)
+                .allowsTopics(member.subscription().topics());
     Set<String> instanceIds =
         requesters.stream()
             .flatMap(requester -> requester.instanceId().stream())

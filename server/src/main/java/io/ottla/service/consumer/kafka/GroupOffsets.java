@@ -16,6 +16,7 @@ import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.group.classic.ClassicCoordinator;
@@ -281,7 +282,7 @@ public final class GroupOffsets {
       KafkaCommitRequest request,
       Function<ClassicRequest.Commit, KafkaGroupReply<Acknowledged>> committer) {
     ConsumerRegistration.validateGroupName(Optional.of(request.group()));
-    resolver.authorization().checkGroup(cluster, request.group());
+    GroupAuthorization.of(resolver.authorization(), cluster, request.group()).check();
     ConsumerRegistration.checkNotQueue(cluster, request.group());
     long nowMs = cluster.clock().millis();
     List<Optional<ErrorCode>> errors = new ArrayList<>();
@@ -325,7 +326,8 @@ public final class GroupOffsets {
   /** Checks that the group may store an offset with this metadata, and looks up its partition. */
   private TopicPartition resolvePartition(
       ServingCluster cluster, String group, NamedTopicPartition partition, String metadata) {
-    if (!resolver.authorization().allowsTopicInGroup(cluster.name(), partition.topic(), group)) {
+    if (!GroupAuthorization.of(resolver.authorization(), cluster, group)
+        .allowsTopic(partition.topic())) {
       throw new ServiceException(ErrorCode.FORBIDDEN, "not authorized to access the topic");
     }
     if (metadata.getBytes(StandardCharsets.UTF_8).length > PartitionOffset.MAX_METADATA_BYTES) {
@@ -342,7 +344,7 @@ public final class GroupOffsets {
    */
   public SortedMap<NamedTopicPartition, CommittedOffset> fetch(
       ServingCluster cluster, String group) {
-    describeResolver.authorization().checkGroup(cluster, group);
+    GroupAuthorization.of(describeResolver.authorization(), cluster, group).check();
     return LeaderRetry.call(
         cluster,
         () -> {
@@ -356,7 +358,8 @@ public final class GroupOffsets {
 
   /** Returns whether the principal may see the group's committed offsets in this topic. */
   public boolean canDescribe(ServingCluster cluster, String group, String topic) {
-    return describeResolver.authorization().allowsTopicInGroup(cluster.name(), topic, group);
+    return GroupAuthorization.of(describeResolver.authorization(), cluster, group)
+        .allowsTopic(topic);
   }
 
   private SortedMap<NamedTopicPartition, CommittedOffset> visibleOffsets(
@@ -418,7 +421,7 @@ public final class GroupOffsets {
       String group,
       List<NamedTopicPartition> partitions,
       AuditedOperation audit) {
-    resolver.authorization().checkGroup(cluster, group);
+    GroupAuthorization.of(resolver.authorization(), cluster, group).check();
     Map<NamedTopicPartition, ErrorCode> errors = new HashMap<>();
     SortedMap<TopicPartition, String> topicNames = new TreeMap<>();
     for (NamedTopicPartition partition : partitions) {

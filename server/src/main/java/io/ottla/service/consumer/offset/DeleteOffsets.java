@@ -6,6 +6,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
@@ -37,14 +38,15 @@ public final class DeleteOffsets {
   public void delete(Optional<String> cluster, String group, String topic) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster);
     audit.run(() -> {
-      TopicResolver.TopicRef found = resolver.topicForGroup(cluster, topic, Optional.of(group));
+      TopicResolver.TopicRef found =
+          GroupAuthorization.resolveTopic(resolver, cluster, topic, group);
       delete(found.cluster(), group, found.topic(), audit);
     });
   }
 
   private void delete(ServingCluster cluster, String group, Topic topic, AuditedOperation audit) {
     audit.in(cluster.name());
-    resolver.authorization().checkGroup(cluster, group);
+    GroupAuthorization.of(resolver.authorization(), cluster, group).check();
     SortedMap<TopicPartition, String> partitions = new TreeMap<>();
     for (int i = 0; i < topic.partitions(); i++) {
       partitions.put(new TopicPartition(topic.id(), i), topic.name());

@@ -16,6 +16,7 @@ import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
@@ -60,7 +61,7 @@ public final class DescribeOffsets {
               Optional<String> topic) -> {
         if (topic.isPresent()) {
           TopicResolver.TopicRef topicRef =
-              resolver.topicForGroup(cluster, topic.get(), Optional.of(group));
+              GroupAuthorization.resolveTopic(resolver, cluster, topic.get(), group);
           yield describe(topicRef.cluster(), group, Optional.of(topicRef.topic()));
         }
         yield describe(resolver.cluster(cluster), group, Optional.empty());
@@ -130,7 +131,7 @@ public final class DescribeOffsets {
 
   private OffsetsResult progress(
       ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> partitionSelector) {
-    resolver.authorization().checkGroup(cluster, name);
+    GroupAuthorization.of(resolver.authorization(), cluster, name).check();
     return LeaderRetry.call(
         cluster,
         () -> {
@@ -178,8 +179,8 @@ public final class DescribeOffsets {
       TopicPartition partition = entry.getKey();
       Optional<Topic> topic = cluster.view().topic(partition.topicId());
       if (topic.isEmpty()
-          || !authorization.allowsTopicInGroup(
-              cluster.name(), topic.get().name(), positions.group().name())) {
+          || !GroupAuthorization.of(authorization, cluster, positions.group())
+              .allowsTopic(topic.get().name())) {
         continue;
       }
       Optional<LogOffsets> offsets =

@@ -14,6 +14,7 @@ import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.FailureReports;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.GroupRequest;
@@ -121,7 +122,7 @@ public final class FailedEvents {
     audit.with("skipped", "%s-%s=%s".formatted(event.topic, event.partition, event.offset));
     return audit.call(() -> {
       TopicResolver.TopicRef found =
-          resolver.topicForGroup(cluster, event.topic, Optional.of(group));
+          GroupAuthorization.resolveTopic(resolver, cluster, event.topic, group);
       audit.in(found.cluster().name());
       return skip(found.cluster(), group, event.partitionIn(found.topic()), event);
     });
@@ -129,7 +130,7 @@ public final class FailedEvents {
 
   private CommitResult skip(
       ServingCluster cluster, String name, TopicPartition partition, EventPosition event) {
-    resolver.authorization().checkGroup(cluster, name);
+    GroupAuthorization.of(resolver.authorization(), cluster, name).check();
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
     Group group = readGroup(cluster, name);
     if (runtime

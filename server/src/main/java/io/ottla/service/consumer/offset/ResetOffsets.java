@@ -11,6 +11,7 @@ import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.StartOffsets;
 import io.ottla.state.group.GroupReply;
@@ -22,7 +23,6 @@ import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -56,7 +56,8 @@ final class ResetOffsets {
               .formatted(request.group()));
     }
     TopicRef topic =
-        resolver.topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()));
+        GroupAuthorization.resolveTopic(
+            resolver, request.cluster(), request.topic(), request.group());
     ServingCluster cluster = topic.cluster();
     audit.in(cluster.name());
     ConsumerRegistration.checkNotQueue(cluster, request.group());

@@ -156,9 +156,7 @@ public final class MemberPoll implements AutoCloseable {
     PollPlan plan = grantedPlan.value();
     List<String> topics =
         plan.membership().assigned().values().stream().map(Ownership::topic).distinct().toList();
-    consumerRef
-        .authorization()
-        .checkTopics(consumerRef.cluster().name(), topics, consumerRef.consumer().group());
+    consumerRef.inGroup().checkTopics(topics);
     ReadFilter filter = ReadFilter.of(Filter.compileIfPresent(plan.filter()));
     limits.reserveReaderMemory(filter.memoryBytes());
     return new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits, filter);
