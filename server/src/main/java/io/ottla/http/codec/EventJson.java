@@ -150,7 +150,7 @@ public final class EventJson {
     boolean isNotAppended = error.mayBeAppended().equals(Optional.of(false));
     out.raw("{\"error\":{\"status\":").number(Problem.statusOf(error.code()));
     out.raw(",\"code\":\"").raw(Problem.nameOf(error.code()));
-    out.raw(error.code().retriable() ? "\",\"retriable\":true" : "\",\"retriable\":false");
+    out.raw(error.isRetriable() ? "\",\"retriable\":true" : "\",\"retriable\":false");
     for (ErrorDetail detail : error.attributes()) {
       if (detail instanceof ErrorDetail.Id(String id)) {
         out.raw(",\"id\":").string(id);

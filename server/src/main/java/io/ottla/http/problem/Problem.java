@@ -48,7 +48,7 @@ public record Problem(
     return new Problem(
         status,
         nameOf(error.code()),
-        error.code().retriable(),
+        error.isRetriable(),
         error.detail(),
         error.mayBeAppended(),
         members);
@@ -83,7 +83,7 @@ public record Problem(
       case ErrorDetail.Reasons(List<String> reasons) -> members.put("reasons", reasons);
       case ErrorDetail.Isolated _ -> members.put("isolated", true);
       case ErrorDetail.ConfluentCode(int code) -> members.put("error_code", code);
-      case ErrorDetail.HttpStatus _ -> {}
+      case ErrorDetail.HttpStatus _, ErrorDetail.Permanent _ -> {}
     }
   }
 

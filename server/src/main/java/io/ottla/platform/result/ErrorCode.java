@@ -41,7 +41,7 @@ public enum ErrorCode {
   TOO_MANY_PRODUCERS(Category.LIMIT_REACHED, true),
   TOO_MANY_CONSUMERS(Category.LIMIT_REACHED, true),
   TOO_MANY_GROUPS(Category.LIMIT_REACHED, true),
-  TOO_MANY_PARTITIONS(Category.LIMIT_REACHED, true),
+  TOO_MANY_PARTITIONS(Category.LIMIT_REACHED, false),
   ASSIGNMENT_TOO_LARGE(Category.UNPROCESSABLE, false),
   UNKNOWN_PRODUCER(Category.CONFLICT, false),
   PRODUCER_EXPIRED(Category.CONFLICT, false),
@@ -212,7 +212,7 @@ public enum ErrorCode {
     return category;
   }
 
-  /** Returns whether the same request may succeed later. */
+  /** Returns whether the same request may succeed later, without an operator. */
   public boolean retriable() {
     return retriable;
   }

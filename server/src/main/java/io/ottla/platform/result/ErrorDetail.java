@@ -59,6 +59,9 @@ public sealed interface ErrorDetail {
   /** This node cannot reach the others. The request had no effect, so another node may get it. */
   record Isolated() implements ErrorDetail {}
 
+  /** Waiting does not help this request, although it does for others with the same code. */
+  record Permanent() implements ErrorDetail {}
+
   /** The error code of Confluent's schema registry, where it is more specific than Ottla's. */
   record ConfluentCode(int code) implements ErrorDetail {}
 

@@ -88,6 +88,16 @@ public record ServiceError(
     return retryAfterSeconds(TRANSIENT_RETRY_SECONDS);
   }
 
+  /** Returns a copy that tells the client not to retry, whatever the code. */
+  public ServiceError permanent() {
+    return with(new ErrorDetail.Permanent());
+  }
+
+  /** Returns whether the client should repeat the request. */
+  public boolean isRetriable() {
+    return code.retriable() && !attributes.contains(new ErrorDetail.Permanent());
+  }
+
   /** Returns an error for an invalid value in the given request field. */
   public static ServiceError invalid(String field, String detail) {
     return of(ErrorCode.INVALID_REQUEST, detail).inField(field);

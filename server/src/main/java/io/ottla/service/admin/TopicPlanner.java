@@ -126,7 +126,8 @@ public final class TopicPlanner {
       Optional<LimitExceeded> exceeded =
           LeaderRetry.call(cluster, () -> coordinator.queryLeader(query));
       if (exceeded.isPresent()) {
-        throw cluster.reject(exceeded.get()).exception();
+        // The groups keep their space until someone deletes them.
+        throw cluster.reject(exceeded.get()).permanent().exception();
       }
     }
   }

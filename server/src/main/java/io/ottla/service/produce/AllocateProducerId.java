@@ -124,8 +124,10 @@ public final class AllocateProducerId {
     return switch (cluster.submit(new MetadataCommand.AllocateProducerIds(BLOCK_SIZE), TIMEOUT)) {
       case MetadataResult.ProducerIdsAllocated(long firstId) -> firstId;
       case MetadataResult.ProducerIdsExhausted() ->
-          throw new ServiceException(
-              ErrorCode.TOO_MANY_PRODUCERS, "the cluster has run out of producer ids");
+          throw ServiceError.of(
+                  ErrorCode.TOO_MANY_PRODUCERS, "the cluster has run out of producer ids")
+              .permanent()
+              .exception();
       default -> throw new ServiceException(ErrorCode.NOT_READY, "the cluster is not ready");
     };
   }

@@ -25,6 +25,9 @@ public record LimitExceeded(
   /** Returns the error for the client. It names no holder, because that could be another client. */
   public ServiceError toError() {
     ServiceError error = ServiceError.of(kind.errorCode(), message());
+    if (canNeverFit()) {
+      return error.permanent();
+    }
     if (kind.errorCode() == ErrorCode.TOO_MANY_IDS) {
       return error.retrySoon(); // Ids leave their minimum window continuously.
     }

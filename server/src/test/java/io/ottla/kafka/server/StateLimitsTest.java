@@ -70,7 +70,7 @@ class StateLimitsTest {
 
     var response = server.http("root", dryRun.formatted(401, 401));
 
-    assertThat(response.body()).contains("too_many_groups", "\"line\":3");
+    assertThat(response.body()).contains("too_many_groups", "\"line\":3", "\"retriable\":false");
   }
 
   @Tag("soak")
