@@ -31,8 +31,6 @@ import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.limit.LimitExceeded;
-import io.ottla.state.limit.StateKind;
-import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -44,6 +42,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -94,6 +93,7 @@ public final class CoordinatorRuntime {
   private final IdleTracker requestTracker;
   private final WaitingPolls polls = new WaitingPolls();
   private final FailureReports failures;
+  private final ConsumerEviction eviction;
 
   private final Object lock = new Object();
   private @Nullable ActiveCoordinator activeCoordinator;
@@ -102,7 +102,11 @@ public final class CoordinatorRuntime {
   private volatile boolean closed;
 
   CoordinatorRuntime(
-      TopicResolver resolver, ServingCluster cluster, DataGroup dataGroup, GuardedClock clock) {
+      TopicResolver resolver,
+      ServingCluster cluster,
+      DataGroup dataGroup,
+      GuardedClock clock,
+      Consumer<MemberKey> deleteConsumer) {
     this.resolver = resolver;
     this.requestTracker = resolver.idleTracker().newChild();
     this.cluster = cluster;
@@ -110,6 +114,7 @@ public final class CoordinatorRuntime {
     this.clock = clock;
     this.writer = new CoordinatorWriter(cluster, dataGroup, clock);
     this.failures = new FailureReports(new ClusterLogs(cluster), cluster.clock()::millis);
+    this.eviction = new ConsumerEviction(cluster, dataGroup, this, deleteConsumer);
   }
 
   /**
@@ -189,7 +194,7 @@ public final class CoordinatorRuntime {
    * Runs an operation and blocks until its decision is committed. If there is no leader, first
    * waits for the election, which normally takes a second or two.
    *
-   * @param operation runs under the lock, and may run again if its batch is rejected
+   * @param operation runs under the lock, and may run again if it has had no effect
    */
   public <T> GrantedValue<T> decide(Function<DecisionContext, Decision<T>> operation) {
     return decideWithTransaction(CommitTransaction.EMPTY, operation);
@@ -372,6 +377,14 @@ public final class CoordinatorRuntime {
     }
     ticketsToWake.forEach(
         ticket -> polls.wake(new MemberKey(ticket.group(), ticket.member().memberId())));
+    boolean hasNewSpace =
+        exceeded
+            .filter(limit ->
+                !limit.canNeverFit() && eviction.makeSpace(limit.holder(), limit.requested()))
+            .isPresent();
+    if (hasNewSpace && decision.records().isEmpty()) {
+      return decide(expected, owner, transaction, operation);
+    }
     exceeded.ifPresent(cluster::reject);
     return awaitResult(decision, pendingBatch, coordinator, expected.isEmpty());
   }
@@ -652,15 +665,8 @@ public final class CoordinatorRuntime {
     coordinator.coordinators.shutdown();
   }
 
-  /**
-   * Returns whether consumers or groups use more than half of their limit, so that unused ones
-   * should expire early.
-   */
-  boolean isUnderPressure() {
-    ClusterView view = cluster.view();
-    return view.consumers().size() > view.limits().of(StateKind.CONSUMERS) / 2
-        || dataGroup.localLeader().map(leader -> leader.groups().usage().used()).orElse(0L)
-            > view.limits().of(StateKind.CONSUMER_GROUPS) / 2;
+  ConsumerEviction eviction() {
+    return eviction;
   }
 
   /** Throws {@code NOT_READY} if the cluster was deleted or replaced. */

@@ -1,5 +1,6 @@
 package io.ottla.service.coordinator;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -9,6 +10,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.produce.Partitioner;
 import io.ottla.state.group.GroupReply.MemberKey;
@@ -111,7 +113,13 @@ public final class GroupCoordinators implements AutoCloseable {
   public CoordinatorRuntime runtimeFor(ServingCluster cluster, DataGroup dataGroup) {
     return runtimes.computeIfAbsent(
         new RuntimeKey(cluster.id(), dataGroup.number()),
-        _ -> new CoordinatorRuntime(resolver, cluster, dataGroup, clocks.apply(cluster)));
+        _ ->
+            new CoordinatorRuntime(
+                resolver,
+                cluster,
+                dataGroup,
+                clocks.apply(cluster),
+                member -> unregister(cluster, member)));
   }
 
   private Duration runOnce() {
@@ -195,7 +203,9 @@ public final class GroupCoordinators implements AutoCloseable {
     if (pauses.isInGracePeriod()) {
       return;
     }
+    ConsumerEviction eviction = runtime.eviction();
     try {
+      eviction.evictIdle(clocks.apply(cluster).millis());
       Optional<RemovedMembers> removed =
           runtime.tryDecideNow(context ->
               context
@@ -203,7 +213,7 @@ public final class GroupCoordinators implements AutoCloseable {
                   .tick(
                       context.topics(),
                       context.nowMs(),
-                      runtime.isUnderPressure(),
+                      eviction.isUnderPressure(context),
                       context.ageMs()));
       removed
           .map(RemovedMembers::members)
@@ -212,15 +222,49 @@ public final class GroupCoordinators implements AutoCloseable {
       runtime.tryDecideNow(context ->
           context
               .coordinators()
-              .tick(context.topics(), context.nowMs(), runtime.isUnderPressure(), context.ageMs()));
+              .tick(
+                  context.topics(),
+                  context.nowMs(),
+                  eviction.isUnderPressure(context),
+                  context.ageMs()));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to expire consumer sessions: cluster={}", cluster.name(), e);
     }
   }
 
+  /**
+   * Like {@link ConsumerRegistration#register}, but at the limit on consumers, first evicts
+   * disposable ones of this node's coordinators.
+   */
+  public ConsumerRef register(
+      ServingCluster cluster, Optional<String> group, AuthorizationContext authorization) {
+    while (true) {
+      try {
+        return ConsumerRegistration.register(cluster, group, authorization);
+      } catch (ServiceException e) {
+        if (e.code() != ErrorCode.TOO_MANY_CONSUMERS
+            || !makeSpace(cluster, authorization.owner())) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private boolean makeSpace(ServingCluster cluster, Owner owner) {
+    boolean hasEvicted = false;
+    for (DataGroup dataGroup : cluster.dataGroups()) {
+      hasEvicted |= runtimeFor(cluster, dataGroup).eviction().makeSpace(owner.id(), 1);
+    }
+    return hasEvicted;
+  }
+
   /** Deletes the consumer of a member that was removed from its group. Ignores rejections. */
   public void deleteConsumer(ServingCluster cluster, MemberKey member) {
     LOG.info("deleting consumer: group={} consumer={}", member.group(), member.memberId());
+    unregister(cluster, member);
+  }
+
+  private void unregister(ServingCluster cluster, MemberKey member) {
     try {
       ConsumerRegistration.unregister(cluster, Long.parseLong(member.memberId()));
     } catch (ServiceException e) {

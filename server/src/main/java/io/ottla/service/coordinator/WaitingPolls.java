@@ -35,6 +35,10 @@ public final class WaitingPolls {
     }
   }
 
+  boolean contains(MemberKey member) {
+    return waiters.containsKey(member);
+  }
+
   void wakeAll() {
     waiters.values().forEach(Waiter::wake);
   }

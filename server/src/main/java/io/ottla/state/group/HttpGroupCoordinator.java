@@ -75,6 +75,11 @@ public final class HttpGroupCoordinator {
     return groups;
   }
 
+  /** Returns the consumers that make way when memory is short. */
+  public DisposableConsumers disposableConsumers() {
+    return new DisposableConsumers(groups, sessions);
+  }
+
   /** Marks all decisions up to and including the given sequence as applied. */
   public void markApplied(long sequence) {
     groups.markApplied(sequence);

@@ -135,7 +135,7 @@ final class HttpGroupSweeper {
       long retentionMs =
           underPressure && hasActiveMember
               ? UNUSED_RETENTION_MS
-              : sessions.retentionMs(group, member, underPressure);
+              : sessions.retentionMs(group, member);
       return !member.active() && ageMs.applyAsLong(member.sinceMs()) > retentionMs;
     }
 

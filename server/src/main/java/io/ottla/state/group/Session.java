@@ -2,6 +2,7 @@ package io.ottla.state.group;
 
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.HashMap;
@@ -32,6 +33,9 @@ final class Session {
    * lost in a coordinator change.
    */
   private final boolean hasAllPositions;
+
+  /** The offsets that record where the member started, if that was not the beginning. */
+  private Map<TopicPartition, CommittedOffset> startOffsets = Map.of();
 
   private long idleSinceMs;
 
@@ -94,8 +98,12 @@ final class Session {
     return hasAllPositions;
   }
 
-  /** Restarts the session timeout, unless a waiting poll has already extended it further. */
+  /**
+   * Restarts the session timeout, unless a waiting poll has already extended it further. A member
+   * that commits or sends heartbeats relies on its start, so that counts as a commit from now on.
+   */
   void touch(long nowMs) {
+    startOffsets = Map.of();
     idleSinceMs = Math.max(idleSinceMs, nowMs);
     reconnectDeadlineMs = Long.MAX_VALUE;
   }
@@ -149,6 +157,15 @@ final class Session {
   /** Returns whether the member joined through this coordinator and has polled at most once. */
   boolean isUnused() {
     return hasAllPositions && !polledAgain;
+  }
+
+  /** Returns whether the group's offsets are only those of the member's start, or none. */
+  boolean startedAt(Map<TopicPartition, CommittedOffset> offsets) {
+    return offsets.equals(startOffsets);
+  }
+
+  void recordStart(Map<TopicPartition, CommittedOffset> offsets) {
+    startOffsets = offsets;
   }
 
   boolean isCurrentPoll(long id) {

@@ -158,11 +158,10 @@ final class Sessions {
   }
 
   /** Returns how long the member is retained after it becomes inactive. */
-  long retentionMs(Group group, Member member, boolean underPressure) {
+  long retentionMs(Group group, Member member) {
     boolean isDisposable =
         group.name().equals(Group.IMPLICIT_PREFIX + member.id()) && group.offsets().isEmpty();
-    boolean isUnused =
-        underPressure || find(group.name(), member.id()).filter(Session::isUnused).isPresent();
+    boolean isUnused = find(group.name(), member.id()).filter(Session::isUnused).isPresent();
     return isDisposable && isUnused
         ? HttpGroupSweeper.UNUSED_RETENTION_MS
         : HttpGroupSweeper.RETENTION_MS;

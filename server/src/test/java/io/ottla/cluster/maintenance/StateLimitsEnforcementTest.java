@@ -42,6 +42,7 @@ import io.ottla.service.produce.RegisterProducer;
 import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.MetadataCommand;
@@ -62,6 +63,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the memory limits for producers, consumers and partitions. At a limit, new ones are
@@ -80,6 +83,7 @@ class StateLimitsEnforcementTest {
 
   private final AtomicLong nowMs = new AtomicLong(System.currentTimeMillis());
   private final InstantSource clock = new TestTime(nowMs::get);
+  private int groupCount;
 
   @Test
   void rejectsProducerOverLimitUntilUnusedProducersExpire() throws IOException {
@@ -247,8 +251,61 @@ class StateLimitsEnforcementTest {
       Awaitility.await()
           .until(() -> cluster(deployment).view().consumers().size() == consumerIds.size());
       consumerIds.forEach(id -> consumerService.delete(id));
-      createConsumer(consumerService);
+      createConsumer(consumerService, Optional.of("group-0"));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void unusedStandaloneConsumersMakeWayAtBothLimits(boolean limitsCount) throws IOException {
+    try (var deployment =
+            open(limitsCount ? withConsumers(MEMORY, 6) : withStateBytes(MEMORY, 1_500_000));
+        var coordinators = GroupCoordinators.start(deployment.deployment())) {
+      Consumers service = new Consumers(deployment.deployment(), coordinators);
+      long named = createConsumer(service).consumerId();
+      long oldest = createConsumer(service, Optional.empty()).consumerId();
+
+      for (int i = 0; i < 40; i++) {
+        nowMs.incrementAndGet();
+        createConsumer(service, Optional.empty());
+      }
+
+      createConsumer(service);
+      new Topics(deployment.deployment())
+          .alter(TopicRequest.increasePartitions(Optional.empty(), "t", 2));
+      service.heartbeat(named);
+      assertThat(errorOf(() -> service.heartbeat(oldest)).code())
+          .isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+    }
+  }
+
+  @Test
+  void unusedStandaloneConsumersExpireAfterMinutesAboveHalfOfALimit() throws IOException {
+    try (var deployment = open(withConsumers(MEMORY, 6));
+        var coordinators = GroupCoordinators.start(deployment.deployment())) {
+      Consumers service = new Consumers(deployment.deployment(), coordinators);
+      for (int i = 0; i < 5; i++) {
+        createConsumer(service, Optional.empty());
+      }
+
+      nowMs.addAndGet(Duration.ofMinutes(4).toMillis());
+
+      Awaitility.await().until(() -> cluster(deployment).view().consumers().size() <= 3);
+    }
+  }
+
+  @Test
+  void requestThatCanNeverFitIsNotRetriable() {
+    assertThat(
+            new LimitExceeded(StateKind.SCHEDULED_EVENTS, "t", 0, 0, 101, 100)
+                .toError()
+                .isRetriable())
+        .isFalse();
+    assertThat(
+            new LimitExceeded(StateKind.SCHEDULED_EVENTS, "t", 88, 88, 1, 100)
+                .toError()
+                .isRetriable())
+        .isTrue();
   }
 
   @Test
@@ -261,7 +318,7 @@ class StateLimitsEnforcementTest {
       ServiceError error = errorOf(() -> topics.create(TestDeployment.topicRequest("more", 2)));
 
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
-      assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(error.isRetriable()).isFalse();
       assertThat(errorOf(() -> increasePartitions(deployment, 7)).code())
           .isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
       increasePartitions(deployment, 6);
@@ -300,11 +357,16 @@ class StateLimitsEnforcementTest {
         .alter(TopicRequest.increasePartitions(Optional.empty(), "large", partitions));
   }
 
-  private static ConsumerMembership createConsumer(Consumers consumerService) {
+  private ConsumerMembership createConsumer(Consumers consumerService) {
+    return createConsumer(consumerService, Optional.of("group-" + groupCount++));
+  }
+
+  private static ConsumerMembership createConsumer(
+      Consumers consumerService, Optional<String> group) {
     return consumerService.create(
         new Consumers.NewConsumer(
             Optional.empty(),
-            Optional.empty(),
+            group,
             new ConsumerSettings(
                 List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
             MemberClient.UNKNOWN));

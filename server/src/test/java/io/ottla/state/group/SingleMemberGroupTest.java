@@ -228,16 +228,38 @@ class SingleMemberGroupTest {
 
     var expired = context.applyNow(context.tick());
     context.nowMs += 60_000;
-    var expiredUnderPressure =
+    var evicted =
         context.applyNow(
-            context.coordinator.tick(
-                context, context.nowMs, true, timestampMs -> context.nowMs - timestampMs));
+            context
+                .coordinator
+                .disposableConsumers()
+                .evict(_ -> true, Long.MAX_VALUE, context.nowMs));
 
     assertThat(expired.members()).containsExactly(new GroupReply.MemberKey(GROUP, MEMBER));
-    assertThat(expiredUnderPressure.members())
-        .containsExactly(new GroupReply.MemberKey("consumer-8", "8"));
+    assertThat(evicted.members()).containsExactly(new GroupReply.MemberKey("consumer-8", "8"));
     assertThat(context.committedOffset("consumer-9", p0)).isEqualTo(3);
     assertThat(context.table.group("shared").orElseThrow().members()).containsKey("10");
+  }
+
+  @Test
+  void evictionTakesTheLongestIdleAndSparesWhoeverHasCommittedOrKeepsPolling() {
+    for (String id : List.of("1", "2", "3", "4", "5")) {
+      context.nowMs++;
+      var poll = manualCommit(pollRequest("consumer-" + id, id, "liked"));
+      context.poll(id.equals("1") || id.equals("3") ? poll : pollFromLatest(id), 3);
+    }
+    context.poll(manualCommit(pollRequest("consumer-1", "1")), 3);
+    var commit = new GroupRequest.CommitPosition("consumer-2", "2");
+    context.applyNow(context.coordinator.commit(commit, context, context, context.nowMs));
+    DisposableConsumers disposable = context.coordinator.disposableConsumers();
+
+    var evicted = context.applyNow(disposable.evict(_ -> true, 1, context.nowMs));
+
+    assertThat(evicted.members()).containsExactly(new GroupReply.MemberKey("consumer-3", "3"));
+    assertThat(context.committedOffset("consumer-4", p0)).as("its start").isNotNegative();
+    assertThat(disposable.list(context.nowMs))
+        .map(candidate -> candidate.member().memberId())
+        .containsExactly("4", "5");
   }
 
   @Test
@@ -310,18 +332,7 @@ class SingleMemberGroupTest {
 
   @Test
   void latestStartIsCommittedAndNewPartitionsStartFromEarliest() {
-    var latest = new Subscription(List.of("liked"), StartFrom.LATEST, 45_000, true);
-    var subscribe =
-        new GroupRequest.Poll(
-            GROUP,
-            MEMBER,
-            List.of(),
-            Optional.of(latest),
-            Optional.empty(),
-            1_000,
-            Optional.empty(),
-            0,
-            MemberClient.UNKNOWN);
+    var subscribe = pollFromLatest(MEMBER);
     context.poll(subscribe, 0);
     assertThat(context.committedOffset(GROUP, p0)).isEqualTo(1_000);
 
@@ -590,5 +601,19 @@ class SingleMemberGroupTest {
 
   private long groupCreatedAtMs() {
     return context.table.group(GROUP).orElseThrow().header().orElseThrow().createdAtMs();
+  }
+
+  private static GroupRequest.Poll pollFromLatest(String id) {
+    var latest = new Subscription(List.of("liked"), StartFrom.LATEST, 45_000, true);
+    return new GroupRequest.Poll(
+        "consumer-" + id,
+        id,
+        List.of(),
+        Optional.of(latest),
+        Optional.empty(),
+        1_000,
+        Optional.empty(),
+        0,
+        MemberClient.UNKNOWN);
   }
 }

@@ -150,11 +150,17 @@ public final class GroupTable implements GroupView {
 
   /**
    * Checks that the subscribing groups have memory for additional partitions, given by topic name.
+   * Standalone consumers without offsets do not count, because idle ones are evicted for others.
    */
   public Optional<LimitExceeded> checkAddedPartitions(
       Map<String, Integer> addedByTopic, StateLimits limits) {
     Map<String, Long> growthByOwner = new TreeMap<>();
+    var ignored = new UsageCounter(StateKind.CONSUMER_GROUPS);
     for (Group group : groups.values()) {
+      if (group.isImplicit() && group.offsets().isEmpty()) {
+        ignored.add(group.owner().id(), GroupSize.heapBytes(group));
+        continue;
+      }
       long added =
           group.subscribedTopics().stream()
               .mapToLong(topic -> addedByTopic.getOrDefault(topic, 0))
@@ -164,12 +170,16 @@ public final class GroupTable implements GroupView {
         growthByOwner.merge(group.owner().id(), bytes, Long::sum);
       }
     }
-    long used = usage.used();
+    long used = usage.used() - ignored.used();
     for (Map.Entry<String, Long> growth : growthByOwner.entrySet()) {
       String owner = growth.getKey();
       Optional<LimitExceeded> exceeded =
           limits.check(
-              StateKind.CONSUMER_GROUPS, owner, usage.heldBy(owner), used, growth.getValue());
+              StateKind.CONSUMER_GROUPS,
+              owner,
+              usage.heldBy(owner) - ignored.heldBy(owner),
+              used,
+              growth.getValue());
       if (exceeded.isPresent()) {
         return exceeded;
       }
