@@ -204,8 +204,7 @@ final class CoordinatorBatch {
             case GroupRecord.GroupSet _,
                 GroupRecord.GroupRemoved _,
                 GroupRecord.OffsetSet _,
-                GroupRecord.OffsetRemoved _,
-                GroupRecord.Unknown _ ->
+                GroupRecord.OffsetRemoved _ ->
                 List.of();
           };
       Event event = new Event(null, key, value, List.of(), Event.NO_TIMESTAMP);

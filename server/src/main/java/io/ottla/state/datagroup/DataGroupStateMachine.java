@@ -335,7 +335,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             .mapToLong(name -> HeapLimit.MAP_ENTRY_BYTES + name.length())
             .sum()
         + producers.expiredHeapBytes()
-        + groups().unknownHeapBytes()
         + queues().overheadBytes()
         + fences.heapBytes()
         + appendFences.heapBytes()

@@ -267,8 +267,7 @@ public final class ConsumerCoordinator {
             .filter(member -> ConsumerMetadata.of(member).leftTemporarily())
             .map(Member::owned)
             .orElseGet(TreeMap::new),
-        metadata,
-        Map.of());
+        metadata);
   }
 
   /**

@@ -29,17 +29,12 @@ record ProtocolConverter(GroupOverlay groups, Predicate<String> usedByOtherProto
     return draft;
   }
 
-  /**
-   * Returns an error if the group has active members under any protocol. A protocol from a newer
-   * version is also an error, because its activity cannot be determined.
-   */
+  /** Returns an error if the group has active members under any protocol. */
   Optional<GroupError> checkNotInUse(Group group) {
     if (usedByOtherProtocol.test(group.name())) {
       return Optional.of(new GroupError.GroupActive());
     }
-    return group.header().filter(header -> !header.hasKnownProtocol()).isPresent()
-        ? GroupChecks.checkHttpProtocol(group)
-        : GroupChecks.checkNoActiveMembers(group);
+    return GroupChecks.checkNoActiveMembers(group);
   }
 
   /** Returns the members of the group that use the HTTP protocol. */

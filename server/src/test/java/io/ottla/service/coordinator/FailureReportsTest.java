@@ -109,8 +109,7 @@ class FailureReportsTest implements FailureReports.Logs {
     Group group = newGroup("a");
     reports.add(group, partition(0), 0, "e");
     var header =
-        new GroupHeader(
-            GroupHeader.CLASSIC, 1, nowMs, 0, new TreeMap<>(), "", Map.of(), group.owner());
+        new GroupHeader(GroupHeader.CLASSIC, 1, nowMs, 0, new TreeMap<>(), "", group.owner());
 
     assertThat(reports.list(group.with(List.of(new GroupRecord.GroupSet("a", header))))).isEmpty();
   }

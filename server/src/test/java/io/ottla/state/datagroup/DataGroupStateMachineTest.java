@@ -40,7 +40,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
@@ -326,7 +325,7 @@ class DataGroupStateMachineTest {
   @Test
   void offsetsTopicRecordsUpdateGroupsAndSurviveRestore() throws IOException {
     TopicPartition partition = new TopicPartition(TOPIC_ID, 0);
-    CommittedOffset offset = new CommittedOffset("liked", 18, 3, true, "", 99, 0, Map.of());
+    CommittedOffset offset = new CommittedOffset("liked", 18, 3, true, "", 99, 0);
     GroupRecord record = new GroupRecord.OffsetSet("g1", partition, offset);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
     builder.append(

@@ -14,6 +14,7 @@ import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
@@ -571,19 +572,24 @@ class SingleMemberGroupTest {
 
   @Test
   void rejectsPollOfGroupWithDifferentProtocol() throws Exception {
-    GroupHeader kafkaHeader =
-        new GroupHeader("kafka", 3, 1, 0, new TreeMap<>(), "opaque", Map.of(), Owner.ANONYMOUS);
-    GroupRecord record = new GroupRecord.GroupSet(GROUP, kafkaHeader);
-    context.table.apply(
+    var header =
+        new GroupHeader(GroupHeader.CONSUMER, 3, 1, 0, new TreeMap<>(), "", Owner.ANONYMOUS);
+    var subscription = new Subscription(List.of("liked"), StartFrom.LATEST, 45_000, true);
+    var member = new Member("m", GroupHeader.CONSUMER, subscription, true, 1, new TreeMap<>(), "");
+    for (GroupRecord record :
         List.of(
-            new GroupTable.KeyValue(
-                GroupRecordJson.key(record), GroupRecordJson.value(record).orElseThrow())));
+            new GroupRecord.GroupSet(GROUP, header), new GroupRecord.MemberSet(GROUP, member))) {
+      context.table.apply(
+          List.of(
+              new GroupTable.KeyValue(
+                  GroupRecordJson.key(record), GroupRecordJson.value(record).orElseThrow())));
+    }
 
     assertThat(
             context.assertDenied(
                 context.coordinator.poll(
                     pollRequest(GROUP, MEMBER, "liked"), context, context, context.nowMs)))
-        .isEqualTo(new GroupError.ProtocolMismatch("kafka"));
+        .isEqualTo(new GroupError.ProtocolMismatch(GroupHeader.CONSUMER));
   }
 
   private void commitOffset(TopicPartition partition, long offset) {

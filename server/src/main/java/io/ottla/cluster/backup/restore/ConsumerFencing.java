@@ -32,7 +32,7 @@ final class ConsumerFencing {
    * @param term the term of the restore, which gives two restores of one point different epochs
    */
   static List<GroupRecord> recordsFor(Group group, long term) {
-    GroupHeader header = group.header().filter(GroupHeader::hasKnownProtocol).orElse(null);
+    GroupHeader header = group.header().orElse(null);
     if (header == null || group.members().isEmpty()) {
       return List.of();
     }

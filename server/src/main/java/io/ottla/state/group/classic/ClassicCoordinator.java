@@ -271,14 +271,9 @@ public final class ClassicCoordinator {
     return !group.members().isEmpty() || isUsedByOtherProtocol(stored);
   }
 
-  /**
-   * Returns whether the group has active members under another protocol, or may have because its
-   * protocol is unknown.
-   */
+  /** Returns whether the group has active members under another protocol. */
   private static boolean isUsedByOtherProtocol(Group stored) {
-    return !ClassicRecords.isClassic(stored)
-        && (stored.hasActiveMembers()
-            || stored.header().filter(header -> !header.hasKnownProtocol()).isPresent());
+    return !ClassicRecords.isClassic(stored) && stored.hasActiveMembers();
   }
 
   /**

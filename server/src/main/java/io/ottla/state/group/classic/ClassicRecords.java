@@ -23,7 +23,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -112,7 +111,6 @@ final class ClassicRecords {
             ? updatedTopics(stored, previous, group, topics, nowMs)
             : previous.topics(),
         metadata.toString(),
-        previous.unknownFields(),
         previous.owner());
   }
 
@@ -200,8 +198,7 @@ final class ClassicRecords {
             true,
             stored.member(member.id()).map(Member::sinceMs).orElse(nowMs),
             owned,
-            metadata.toString(),
-            Map.of());
+            metadata.toString());
     // The member gets its assignment from the bytes, so it can do without the decoded partitions.
     return GroupSize.fitsRecordLimit(new GroupRecord.MemberSet(stored.name(), complete))
         ? complete

@@ -111,7 +111,6 @@ public final class Memberships {
             0,
             previous.topics(),
             "",
-            previous.unknownFields(),
             previous.owner());
     records.add(new GroupRecord.GroupSet(group.name(), updated));
     draft.addAll(records);

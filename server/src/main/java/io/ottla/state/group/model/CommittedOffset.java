@@ -1,7 +1,5 @@
 package io.ottla.state.group.model;
 
-import java.util.Map;
-
 /**
  * A group's committed offset for one partition. Immutable.
  *
@@ -15,7 +13,6 @@ import java.util.Map;
  * @param metadata an opaque string from the client; empty if there is none
  * @param committedAtMs the commit time by the guarded clock, in milliseconds
  * @param rewoundAtMs when a commit last lowered the offset, by the guarded clock; 0 if none has
- * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  */
 public record CommittedOffset(
     String topic,
@@ -24,26 +21,14 @@ public record CommittedOffset(
     boolean isDivergent,
     String metadata,
     long committedAtMs,
-    long rewoundAtMs,
-    Map<String, String> unknownFields) {
+    long rewoundAtMs) {
   /** Leader epochs start at 1, and a client's commit with epoch 0 is stored as unknown. */
   private static final int BEFORE_FIRST_EPOCH = 0;
-
-  public CommittedOffset {
-    unknownFields = ImmutableSortedMaps.copyOf(unknownFields);
-  }
 
   /** Returns a copy with a different offset. */
   public CommittedOffset withOffset(long newOffset) {
     return new CommittedOffset(
-        topic,
-        newOffset,
-        leaderEpoch,
-        isDivergent,
-        metadata,
-        committedAtMs,
-        rewoundAtMs,
-        unknownFields);
+        topic, newOffset, leaderEpoch, isDivergent, metadata, committedAtMs, rewoundAtMs);
   }
 
   /** Returns the commit that replaces this one, with the time of the latest rewind. */
@@ -56,14 +41,13 @@ public record CommittedOffset(
         next.isDivergent,
         next.metadata,
         next.committedAtMs,
-        timeMs,
-        next.unknownFields);
+        timeMs);
   }
 
   /** Returns a copy marked as having diverged from the log at commit time. */
   public CommittedOffset asDivergent() {
     return new CommittedOffset(
-        topic, offset, leaderEpoch, true, metadata, committedAtMs, rewoundAtMs, unknownFields);
+        topic, offset, leaderEpoch, true, metadata, committedAtMs, rewoundAtMs);
   }
 
   /**
@@ -81,6 +65,6 @@ public record CommittedOffset(
 
   public static CommittedOffset of(
       String topic, long offset, int leaderEpoch, String metadata, long nowMs) {
-    return new CommittedOffset(topic, offset, leaderEpoch, false, metadata, nowMs, 0, Map.of());
+    return new CommittedOffset(topic, offset, leaderEpoch, false, metadata, nowMs, 0);
   }
 }

@@ -223,7 +223,6 @@ public record Group(
           newOffsets = copyOnWrite(newOffsets, offsets);
           newOffsets.remove(removed.partition());
         }
-        case GroupRecord.Unknown _ -> {}
       }
     }
     return new Group(name, newHeader, newMembers, newOffsets);

@@ -1,7 +1,6 @@
 package io.ottla.state.group.model;
 
 import io.ottla.security.authorization.Owner;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -17,7 +16,6 @@ import java.util.UUID;
  *     not been checked yet
  * @param topics the resolved topics that members have subscribed to, by id
  * @param metadata opaque protocol-specific state; empty for the HTTP protocol
- * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  * @param owner the owner that created the group, against whose share its memory counts
  */
 public record GroupHeader(
@@ -27,7 +25,6 @@ public record GroupHeader(
     long emptySinceMs,
     SortedMap<UUID, GroupTopic> topics,
     String metadata,
-    Map<String, String> unknownFields,
     Owner owner) {
   /** Ottla's HTTP protocol: members poll, and the server assigns partitions. */
   public static final String OTTLA = "ottla";
@@ -43,17 +40,11 @@ public record GroupHeader(
 
   public GroupHeader {
     topics = ImmutableSortedMaps.copyOf(topics);
-    unknownFields = ImmutableSortedMaps.copyOf(unknownFields);
-  }
-
-  /** Returns whether this server version supports the group's protocol. */
-  public boolean hasKnownProtocol() {
-    return protocol.equals(OTTLA) || protocol.equals(CLASSIC) || protocol.equals(CONSUMER);
   }
 
   /** Returns the header of a new HTTP group, at generation 0. */
   public static GroupHeader initial(long nowMs, Owner owner) {
-    return new GroupHeader(OTTLA, 0, nowMs, 0, new TreeMap<>(), "", Map.of(), owner);
+    return new GroupHeader(OTTLA, 0, nowMs, 0, new TreeMap<>(), "", owner);
   }
 
   /** Returns when the group subscribed to a topic, or else when it was created. */
@@ -64,17 +55,16 @@ public record GroupHeader(
 
   public GroupHeader withGeneration(int newGeneration) {
     return new GroupHeader(
-        protocol, newGeneration, createdAtMs, emptySinceMs, topics, metadata, unknownFields, owner);
+        protocol, newGeneration, createdAtMs, emptySinceMs, topics, metadata, owner);
   }
 
   public GroupHeader withTopics(SortedMap<UUID, GroupTopic> newTopics) {
     return new GroupHeader(
-        protocol, generation, createdAtMs, emptySinceMs, newTopics, metadata, unknownFields, owner);
+        protocol, generation, createdAtMs, emptySinceMs, newTopics, metadata, owner);
   }
 
   public GroupHeader withEmptySince(long sinceMs) {
-    return new GroupHeader(
-        protocol, generation, createdAtMs, sinceMs, topics, metadata, unknownFields, owner);
+    return new GroupHeader(protocol, generation, createdAtMs, sinceMs, topics, metadata, owner);
   }
 
   /**

@@ -1,15 +1,12 @@
 package io.ottla.state.group.model;
 
-import java.nio.ByteBuffer;
-import java.util.Optional;
-
 /**
  * A record in {@code __consumer_offsets}. Group state changes only by applying these records. A
  * record replaces earlier ones with the same key, and the {@code *Removed} types are tombstones.
  * See {@link GroupRecordJson} for the format. Immutable.
  */
 public sealed interface GroupRecord {
-  /** Returns the name of the affected group, or an empty string for {@link Unknown}. */
+  /** Returns the name of the affected group. */
   String group();
 
   /** Creates or replaces a group's header. */
@@ -36,12 +33,4 @@ public sealed interface GroupRecord {
    */
   record OffsetRemoved(String group, TopicPartition partition, String topic)
       implements GroupRecord {}
-
-  /** A record of a type introduced by a newer version, preserved byte for byte. */
-  record Unknown(ByteBuffer key, Optional<ByteBuffer> value) implements GroupRecord {
-    @Override
-    public String group() {
-      return "";
-    }
-  }
 }

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -51,48 +50,12 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>The fields {@code *_guarded_ms} are readings of the guarded clock, from which ages are
  * computed, and not Unix times. The time of a change is the timestamp of its record.
  *
- * <p>Unknown fields in a value are preserved and written back. A record of an unknown type decodes
- * to {@link GroupRecord.Unknown}. A higher version is rejected, because the meaning of its fields
- * may have changed. A record without a value is a tombstone.
+ * <p>A record of another type or a higher version is rejected. One without a value is a tombstone.
  */
 public final class GroupRecordJson {
   private static final int VERSION = 1;
   private static final JsonMapper JSON = new JsonMapper();
   private static final int MIN_SHARED_LIST_CHARS = 256;
-
-  private static final Set<String> GROUP_FIELDS =
-      Set.of(
-          "version",
-          "protocol",
-          "generation",
-          "created_guarded_ms",
-          "empty_guarded_ms",
-          "topics",
-          "owner",
-          "metadata");
-  private static final Set<String> MEMBER_FIELDS =
-      Set.of(
-          "version",
-          "protocol",
-          "topics",
-          "topics_id",
-          "from",
-          "session_timeout_ms",
-          "filter",
-          "auto_commit",
-          "active",
-          "since_guarded_ms",
-          "assignment",
-          "metadata");
-  private static final Set<String> OFFSET_FIELDS =
-      Set.of(
-          "version",
-          "offset",
-          "leader_epoch",
-          "metadata",
-          "committed_guarded_ms",
-          "rewound_guarded_ms",
-          "unfit");
 
   private GroupRecordJson() {}
 
@@ -107,7 +70,6 @@ public final class GroupRecordJson {
           offsetKey(set.group(), set.offset().topic(), set.partition());
       case GroupRecord.OffsetRemoved removed ->
           offsetKey(removed.group(), removed.topic(), removed.partition());
-      case GroupRecord.Unknown unknown -> unknown.key().duplicate();
     };
   }
 
@@ -134,7 +96,6 @@ public final class GroupRecordJson {
         case GroupRecord.OffsetSet set -> Optional.of(serialize(offsetValue(set.offset())));
         case GroupRecord.GroupRemoved _, GroupRecord.MemberRemoved _, GroupRecord.OffsetRemoved _ ->
             Optional.empty();
-        case GroupRecord.Unknown unknown -> unknown.value().map(ByteBuffer::duplicate);
       };
     }
 
@@ -163,15 +124,7 @@ public final class GroupRecordJson {
     public GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value)
         throws GroupRecordException {
       try {
-        JsonNode keyNode = parse(key);
-        String type = keyNode.required("type").stringValue();
-        return switch (type) {
-          case "group", "member", "offset" -> decodeKnown(type, keyNode, value, this);
-          default ->
-              new GroupRecord.Unknown(
-                  ByteBuffer.wrap(toArray(key)),
-                  Optional.ofNullable(value).map(bytes -> ByteBuffer.wrap(toArray(bytes))));
-        };
+        return decodeParsed(parse(key), value, this);
       } catch (JacksonException | IllegalArgumentException e) {
         throw new GroupRecordException("malformed group record: " + e.getMessage(), e);
       }
@@ -195,9 +148,9 @@ public final class GroupRecordJson {
     }
   }
 
-  private static GroupRecord decodeKnown(
-      String type, JsonNode key, @Nullable ByteBuffer value, Reader reader)
+  private static GroupRecord decodeParsed(JsonNode key, @Nullable ByteBuffer value, Reader reader)
       throws GroupRecordException {
+    String type = key.required("type").stringValue();
     String group = key.required("group").stringValue();
     JsonNode node = value == null ? null : parse(value);
     if (node != null && node.required("version").intValue() > VERSION) {
@@ -216,13 +169,14 @@ public final class GroupRecordJson {
             ? new GroupRecord.MemberRemoved(group, memberId)
             : new GroupRecord.MemberSet(group, parseMember(memberId, node, reader));
       }
-      default -> {
+      case "offset" -> {
         String topic = internedString(key.required("topic"));
         TopicPartition partition = parsePartition(key);
         yield node == null
             ? new GroupRecord.OffsetRemoved(group, partition, topic)
             : new GroupRecord.OffsetSet(group, partition, parseOffset(topic, node));
       }
+      default -> throw new IllegalArgumentException("type=" + type);
     };
   }
 
@@ -266,7 +220,7 @@ public final class GroupRecordJson {
       }
     }
     node.put("owner", header.owner().id());
-    return putUnknownFields(node.put("metadata", header.metadata()), header.unknownFields());
+    return node.put("metadata", header.metadata());
   }
 
   private static GroupHeader parseHeader(JsonNode node) {
@@ -292,7 +246,6 @@ public final class GroupRecordJson {
         node.path("empty_guarded_ms").longValue(0),
         topics,
         node.required("metadata").stringValue(),
-        unknownFields(node, GROUP_FIELDS),
         new Owner(node.required("owner").stringValue()));
   }
 
@@ -322,7 +275,7 @@ public final class GroupRecordJson {
                 .put("partition", partition.partition())
                 .put("epoch", ownership.epoch())
                 .put("revoking", ownership.revoking()));
-    return putUnknownFields(node.put("metadata", member.metadata()), member.unknownFields());
+    return node.put("metadata", member.metadata());
   }
 
   private static Member parseMember(String id, JsonNode node, Reader reader) {
@@ -349,8 +302,7 @@ public final class GroupRecordJson {
         node.required("active").booleanValue(),
         node.required("since_guarded_ms").longValue(),
         owned,
-        node.required("metadata").stringValue(),
-        unknownFields(node, MEMBER_FIELDS));
+        node.required("metadata").stringValue());
   }
 
   /** Interns a string that occurs in many records, to save memory. */
@@ -381,7 +333,7 @@ public final class GroupRecordJson {
     if (offset.isDivergent()) {
       node.put("unfit", true);
     }
-    return putUnknownFields(node, offset.unknownFields());
+    return node;
   }
 
   private static CommittedOffset parseOffset(String topic, JsonNode node) {
@@ -392,27 +344,13 @@ public final class GroupRecordJson {
         node.path("unfit").asBoolean(false),
         node.required("metadata").stringValue(),
         node.required("committed_guarded_ms").longValue(),
-        node.path("rewound_guarded_ms").longValue(0),
-        unknownFields(node, OFFSET_FIELDS));
+        node.path("rewound_guarded_ms").longValue(0));
   }
 
   private static TopicPartition parsePartition(JsonNode node) {
     return new TopicPartition(
         UUID.fromString(node.required("topic_id").stringValue()),
         node.required("partition").intValue());
-  }
-
-  private static Map<String, String> unknownFields(JsonNode node, Set<String> knownFields) {
-    Map<String, String> unknownFields = new TreeMap<>();
-    node.properties().stream()
-        .filter(field -> !knownFields.contains(field.getKey()))
-        .forEach(field -> unknownFields.put(field.getKey(), field.getValue().toString()));
-    return unknownFields;
-  }
-
-  private static ObjectNode putUnknownFields(ObjectNode node, Map<String, String> unknownFields) {
-    unknownFields.forEach((name, json) -> node.set(name, JSON.readTree(json)));
-    return node;
   }
 
   private static ByteBuffer serialize(ObjectNode node) {

@@ -139,8 +139,7 @@ public final class GroupSize {
           case GroupRecord.GroupRemoved _,
               GroupRecord.MemberRemoved _,
               GroupRecord.OffsetSet _,
-              GroupRecord.OffsetRemoved _,
-              GroupRecord.Unknown _ ->
+              GroupRecord.OffsetRemoved _ ->
               0;
         };
     return bytes <= MAX_RECORD_BYTES;

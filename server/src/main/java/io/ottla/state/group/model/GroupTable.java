@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.ottla.platform.codec.BinaryCodec;
 import io.ottla.platform.codec.HeapBytes;
 import io.ottla.platform.codec.RecordCodecs;
-import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
@@ -43,21 +42,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupTable implements GroupView {
   private static final int VERSION = 1;
-  private static final BinaryCodec<Saved> CODEC =
-      RecordCodecs.of(
-          Saved.class,
-          // Copies, so that an unknown record does not keep the whole checkpoint in memory.
-          BinaryCodec.of(
-              ByteBuffer.class,
-              (bytes, out) -> out.putBytes(bytes),
-              in -> ByteBuffer.wrap(StandardCodecs.readBytes(in))));
+  private static final BinaryCodec<Saved> CODEC = RecordCodecs.of(Saved.class);
 
   private record Saved(int version, @HeapBytes(HeapLimit.MAP_ENTRY_BYTES) List<KeyValue> records) {}
 
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
-
-  /** Records of types introduced by a newer version, by key. Confined to the apply thread. */
-  private final Map<ByteBuffer, ByteBuffer> unknownRecords = new TreeMap<>();
 
   /** The estimated heap usage of the groups, by owner. */
   private final UsageCounter usage = new UsageCounter(StateKind.CONSUMER_GROUPS);
@@ -74,26 +63,20 @@ public final class GroupTable implements GroupView {
    * Applies a batch of records in order.
    *
    * @return the decoded records, by group
-   * @throws GroupRecordException if a record is malformed, or has a known type but an unsupported
-   *     version; the table is left unchanged
+   * @throws GroupRecordException if a record is malformed, or has an unsupported version; the table
+   *     is left unchanged
    */
   public Map<String, List<GroupRecord>> apply(List<KeyValue> records) throws GroupRecordException {
     Map<String, List<GroupRecord>> byGroup = new LinkedHashMap<>();
-    List<GroupRecord.Unknown> unrecognized = new ArrayList<>();
     var reader = new GroupRecordJson.Reader();
     for (KeyValue record : records) {
       if (record.key() == null) {
         continue;
       }
       GroupRecord decoded = reader.decode(record.key(), record.value());
-      if (decoded instanceof GroupRecord.Unknown unknown) {
-        unrecognized.add(unknown);
-      } else {
-        byGroup.computeIfAbsent(decoded.group(), _ -> new ArrayList<>()).add(decoded);
-      }
+      byGroup.computeIfAbsent(decoded.group(), _ -> new ArrayList<>()).add(decoded);
     }
     byGroup.forEach(this::applyToGroup);
-    unrecognized.forEach(this::applyUnknown);
     return byGroup;
   }
 
@@ -113,14 +96,6 @@ public final class GroupTable implements GroupView {
     }
   }
 
-  private void applyUnknown(GroupRecord.Unknown record) {
-    record
-        .value()
-        .ifPresentOrElse(
-            value -> unknownRecords.put(record.key(), value),
-            () -> unknownRecords.remove(record.key()));
-  }
-
   @Override
   public Optional<Group> group(String name) {
     return Optional.ofNullable(groups.get(name));
@@ -134,18 +109,6 @@ public final class GroupTable implements GroupView {
   /** Returns a live upper estimate of the groups' heap usage, which the caller must not modify. */
   public UsageCounter usage() {
     return usage;
-  }
-
-  /**
-   * Estimates the heap for records of unknown types, which {@link #usage} omits. Apply thread only.
-   */
-  public long unknownHeapBytes() {
-    return unknownRecords.entrySet().stream()
-        .mapToLong(record ->
-            2L * HeapLimit.MAP_ENTRY_BYTES
-                + record.getKey().remaining()
-                + record.getValue().remaining())
-        .sum();
   }
 
   /**
@@ -192,7 +155,7 @@ public final class GroupTable implements GroupView {
    * Returns a point-in-time snapshot. This is a cheap shallow copy, because groups are immutable.
    */
   public Snapshot capture() {
-    return new Snapshot(List.copyOf(groups.values()), new TreeMap<>(unknownRecords));
+    return new Snapshot(List.copyOf(groups.values()));
   }
 
   /**
@@ -208,18 +171,15 @@ public final class GroupTable implements GroupView {
     }
     groups.values().forEach(group -> usage.add(group.owner().id(), -GroupSize.heapBytes(group)));
     groups.clear();
-    unknownRecords.clear();
     apply(saved.records());
   }
 
   /** A point-in-time copy of the table. Immutable, so {@link #toBytes} may run on any thread. */
   public static final class Snapshot {
     private final List<Group> groups;
-    private final Map<ByteBuffer, ByteBuffer> unknownRecords;
 
-    private Snapshot(List<Group> groups, Map<ByteBuffer, ByteBuffer> unknownRecords) {
+    private Snapshot(List<Group> groups) {
       this.groups = groups;
-      this.unknownRecords = unknownRecords;
     }
 
     /** Serializes the snapshot in the checkpoint format described in {@link GroupTable}. */
@@ -230,7 +190,6 @@ public final class GroupTable implements GroupView {
           .sorted(Comparator.comparing(Group::name))
           .flatMap(group -> recordsOf(group).stream())
           .forEach(record -> records.add(serialize(record, writer)));
-      unknownRecords.forEach((key, value) -> records.add(new KeyValue(key, value)));
       return CODEC.encode(new Saved(VERSION, records));
     }
 

@@ -2,7 +2,6 @@ package io.ottla.state.group.model;
 
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -20,7 +19,6 @@ import java.util.function.Predicate;
  * @param owned the partitions that the member owns, including those being revoked
  * @param metadata JSON containing the {@link MemberClient} and protocol-specific fields; may be
  *     empty
- * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  */
 public record Member(
     String id,
@@ -29,25 +27,16 @@ public record Member(
     boolean active,
     long sinceMs,
     SortedMap<TopicPartition, Ownership> owned,
-    String metadata,
-    Map<String, String> unknownFields) {
+    String metadata) {
   public Member {
     owned = ImmutableSortedMaps.copyOf(owned);
-    unknownFields = ImmutableSortedMaps.copyOf(unknownFields);
   }
 
   /** Creates an active HTTP member that owns no partitions. */
   public static Member newHttpMember(
       String id, Subscription subscription, MemberClient client, long nowMs) {
     return new Member(
-        id,
-        GroupHeader.OTTLA,
-        subscription,
-        true,
-        nowMs,
-        new TreeMap<>(),
-        client.toMetadata(),
-        Map.of());
+        id, GroupHeader.OTTLA, subscription, true, nowMs, new TreeMap<>(), client.toMetadata());
   }
 
   /** Returns whether the member owns the partition with exactly the given ownership epoch. */
@@ -57,8 +46,7 @@ public record Member(
   }
 
   public Member withSubscription(Subscription newSubscription) {
-    return new Member(
-        id, protocol, newSubscription, active, sinceMs, owned, metadata, unknownFields);
+    return new Member(id, protocol, newSubscription, active, sinceMs, owned, metadata);
   }
 
   /** Returns a copy that uses the set's instance of its list of topics. */
@@ -67,17 +55,15 @@ public record Member(
   }
 
   public Member withMetadata(String newMetadata) {
-    return new Member(
-        id, protocol, subscription, active, sinceMs, owned, newMetadata, unknownFields);
+    return new Member(id, protocol, subscription, active, sinceMs, owned, newMetadata);
   }
 
   public Member withActive(boolean isActive, long nowMs) {
-    return new Member(id, protocol, subscription, isActive, nowMs, owned, metadata, unknownFields);
+    return new Member(id, protocol, subscription, isActive, nowMs, owned, metadata);
   }
 
   public Member withOwned(SortedMap<TopicPartition, Ownership> newOwned) {
-    return new Member(
-        id, protocol, subscription, active, sinceMs, newOwned, metadata, unknownFields);
+    return new Member(id, protocol, subscription, active, sinceMs, newOwned, metadata);
   }
 
   /**

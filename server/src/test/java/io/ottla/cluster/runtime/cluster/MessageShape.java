@@ -139,7 +139,7 @@ record MessageShape(int textChars, int bufferBytes, List<Long> counts) {
    */
   static GroupTable groups(int count, long heapBytes) {
     String metadata = "\1".repeat(4096);
-    var offset = new CommittedOffset("t", 1, 1, false, metadata, 1, 1, Map.of());
+    var offset = new CommittedOffset("t", 1, 1, false, metadata, 1, 1);
     long commits = Math.ceilDiv(heapBytes, GroupSize.COMMIT_BYTES + 2L * metadata.length());
     List<GroupTable.KeyValue> records = new ArrayList<>();
     for (int i = 0; i < count * commits; i++) {

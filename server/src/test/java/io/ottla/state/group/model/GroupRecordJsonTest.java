@@ -11,7 +11,6 @@ import io.ottla.state.group.model.Member.Subscription;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -55,31 +54,11 @@ class GroupRecordJsonTest {
   }
 
   @Test
-  void preservesUnknownFields() throws Exception {
-    ByteBuffer key = json("{\"type\":\"group\",\"group\":\"g1\"}");
-    ByteBuffer value =
-        json(
-            "{\"version\":1,\"protocol\":\"ottla\",\"generation\":3,\"created_guarded_ms\":9,"
-                + "\"topics\":[],\"owner\":\"anonymous\",\"metadata\":\"\",\"rack\":{\"a\":[1,2]}}");
-
-    GroupRecord record = GroupRecordJson.decode(key, value);
-
-    assertThat(text(GroupRecordJson.value(record).orElseThrow())).isEqualTo(text(value));
-  }
-
-  @Test
-  void preservesUnknownRecordTypeAcrossCheckpoint() throws Exception {
-    ByteBuffer key = json("{\"type\":\"share\",\"group\":\"g1\"}");
-    GroupTable table = new GroupTable();
-    table.apply(List.of(new GroupTable.KeyValue(key, json("{\"x\": 1}"))));
-
-    GroupTable loaded = new GroupTable();
-    loaded.load(table.capture().toBytes());
-
-    assertThat(loaded.capture().toBytes()).isEqualTo(table.capture().toBytes());
-    assertThat(new String(loaded.capture().toBytes(), UTF_8)).contains("{\"x\": 1}");
-    loaded.apply(List.of(new GroupTable.KeyValue(key, null)));
-    assertThat(new String(loaded.capture().toBytes(), UTF_8)).doesNotContain("share");
+  void rejectsUnknownType() {
+    assertThatThrownBy(
+            () -> GroupRecordJson.decode(json("{\"type\":\"share\",\"group\":\"g1\"}"), null))
+        .isInstanceOf(GroupRecordException.class)
+        .hasMessageContaining("type=share");
   }
 
   @Test
@@ -108,17 +87,15 @@ class GroupRecordJsonTest {
             true,
             3,
             new TreeMap<>(Map.of(PARTITION, new Ownership("liked", 4, true))),
-            "bWV0YQ==",
-            Map.of("rack", "\"r1\""));
+            "bWV0YQ==");
     GroupHeader header =
         new GroupHeader(
-            "kafka",
+            GroupHeader.CLASSIC,
             4,
             1,
             0,
             new TreeMap<>(Map.of(TOPIC_ID, new GroupTopic(TOPIC_ID, "liked", 6, 3, 7))),
             "opaque",
-            Map.of(),
             new Owner("token:app"));
     return List.of(
         new GroupRecord.GroupSet("g1", header),
@@ -127,8 +104,7 @@ class GroupRecordJsonTest {
         new GroupRecord.MemberRemoved("g1", "7"),
         new GroupRecord.OffsetSet(
             "g1", PARTITION, CommittedOffset.of("liked", 1L << 40, -1, "\u00e9\n", 5)),
-        new GroupRecord.OffsetRemoved("g1", PARTITION, "liked"),
-        new GroupRecord.Unknown(json("{\"type\":\"x\"}"), Optional.of(json("1"))));
+        new GroupRecord.OffsetRemoved("g1", PARTITION, "liked"));
   }
 
   private static ByteBuffer json(String text) {
