@@ -86,7 +86,6 @@
     <jspecify.version>1.0.1</jspecify.version>
     <checkstyle.version>14.6.0</checkstyle.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <java.command>${java.home}/bin/java</java.command>
     <!-- Flags that every JVM running Ottla needs; `./ottla` passes the same. -->
     <jvm.flags>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
     <!-- Sized so that class loading and JIT compilation trigger no full GC, as in `.mvn/jvm.config`. The huge pages flag is Linux-only. -->
@@ -236,9 +235,6 @@
             <compilerArgs>
               <arg>-Xlint:all,-processing,-classfile,-exports,-requires-automatic,-path</arg>
               <arg>-Werror</arg>
-              <!-- On an older JDK, Maven forks javac for each compilation. C1 and the serial collector minimize that cost. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -307,7 +303,7 @@
             <configuration>
               <rules>
                 <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
-                <requireJavaVersion><version>[17,)</version></requireJavaVersion>
+                <requireJavaVersion><version>[25,)</version><message>Set JAVA_HOME to JDK 25.</message></requireJavaVersion>
               </rules>
             </configuration>
           </execution>
@@ -352,17 +348,6 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <!-- For a forked javac. `.mvn/jvm.config` has the same flags for in-process compilation. -->
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                 </compilerArgs>
               </configuration>
               <executions>
@@ -467,32 +452,6 @@
       </properties>
     </profile>
     <profile>
-      <!-- A Maven that runs on another Java than 25 finds a JDK 25, and builds with that. -->
-      <id>other-jdk</id>
-      <activation><jdk>!25</jdk></activation>
-      <properties>
-        <java.command>java</java.command>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-toolchains-plugin</artifactId>
-            <version>3.3.0</version>
-            <executions>
-              <execution>
-                <goals><goal>select-jdk-toolchain</goal></goals>
-              </execution>
-            </executions>
-            <configuration>
-              <version>[25,26)</version>
-              <discoverToolchains>true</discoverToolchains>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
       <!-- `mvn verify -Pmerge` also runs the tests of the merge gate. -->
       <id>merge</id>
       <properties>
@@ -581,7 +540,7 @@
                 <phase>initialize</phase>
                 <goals><goal>exec</goal></goals>
                 <configuration>
-                  <executable>${java.command}</executable>
+                  <executable>${java.home}/bin/java</executable>
                   <arguments>
                     <argument>-cp</argument>
                     <argument>${project.build.directory}/google-java-format-all-deps.jar</argument>

@@ -59,10 +59,9 @@ report_elapsed_time() {
   done
 }
 
-# run_maven JDK MODULES LOG: packages the modules, without tests. On this JDK, Maven compiles in its own JVM instead of starting javac for
-# each module. The JVM options prevent warnings about Maven's libraries. JAVA25_HOME is for a ~/.mavenrc that selects another JDK.
+# run_maven JDK MODULES LOG: packages the modules, without tests. The JVM options prevent warnings about Maven's libraries.
 run_maven() {
-  export JAVA_HOME=$1 "JAVA${java_release}_HOME=$1"
+  export JAVA_HOME=$1
   export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
   (cd "$root" && mvn -B -pl "$2" -am -Dmaven.test.skip package) 2>&1 | report_progress "$3"
 }

@@ -78,7 +78,7 @@
             <phase>compile</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>${java.command}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-cp</argument>
                 <argument>${project.build.outputDirectory}</argument>

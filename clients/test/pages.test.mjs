@@ -80,13 +80,13 @@ test('the pages', async (suite) => {
   });
 
   await it('the Python tour has types, and runs', async (t) => {
-    await run(t, ['python3', '-m', 'mypy', '--strict', extract('tour.py', server)]);
+    await run(t, ['mypy', '--strict', '--python-executable', 'venv/bin/python3', extract('tour.py', server)]);
     await tour(t, ['python3', 'tour.py']);
   });
 
   await it('the workers of the client guide have types, and send only the mail that was not cancelled', async (t) => {
     await run(t, ['npx', 'tsc', '--strict', '--types', 'node', '--module', 'nodenext', '--target', 'es2022', extract('reminders.ts', server)]);
-    await run(t, ['python3', '-m', 'mypy', '--strict', extract('reminders.py', server)]);
+    await run(t, ['mypy', '--strict', '--python-executable', 'venv/bin/python3', extract('reminders.py', server)]);
     for (const command of [['node', 'reminders.js'], ['python3', 'reminders.py']]) {
       const program = start(t, command, env);
       await until(() => program.output);

@@ -85,7 +85,7 @@
             <goals><goal>exec</goal></goals>
             <configuration>
               <skip>${ottla.summary.skip}</skip>
-              <executable>${java.command}</executable>
+              <executable>${java.home}/bin/java</executable>
               <workingDirectory>${project.basedir}/../..</workingDirectory>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
