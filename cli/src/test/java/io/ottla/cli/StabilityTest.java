@@ -32,7 +32,8 @@ import picocli.CommandLine;
 
 /**
  * Enforces {@code docs/stability.md}: everything has a level, and nothing that was stable in the
- * latest final release has changed incompatibly. {@code -Dottla.renew} writes the baseline.
+ * latest final release has changed incompatibly without an upgrade step. {@code -Dottla.renew}
+ * writes the baseline.
  */
 @Tag("merge")
 class StabilityTest {
@@ -74,7 +75,7 @@ class StabilityTest {
   }
 
   @Test
-  void nothingStableHasChangedIncompatibly() throws IOException {
+  void everyIncompatibleChangeHasAnUpgradeStep() throws IOException {
     Releases releases = new Releases(ROOT);
     if (System.getProperty("ottla.renew") != null) {
       releases.baseline().renew(releases.version(), SURFACE);

@@ -42,7 +42,7 @@ public record Releases(Path root) {
   }
 
   public Baseline baseline() {
-    return new Baseline(root.resolve("qa/stable-surface.txt"));
+    return new Baseline(root.resolve("qa/stable-surface.txt"), root.resolve("CHANGELOG.md"));
   }
 
   /** Returns the ZIP file with the data directory and the bucket that a release has written. */

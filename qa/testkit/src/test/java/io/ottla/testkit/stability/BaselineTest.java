@@ -16,7 +16,10 @@ class BaselineTest {
   private final Baseline baseline;
 
   BaselineTest(@TempDir Path directory) throws IOException {
-    baseline = new Baseline(Files.writeString(directory.resolve("baseline"), "Ottla unreleased\n"));
+    baseline =
+        new Baseline(
+            Files.writeString(directory.resolve("baseline"), "Ottla unreleased\n"),
+            Files.createFile(directory.resolve("changelog")));
   }
 
   @Test
@@ -29,7 +32,7 @@ class BaselineTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"1.0.0", "1.0.1", "1.1.0-rc.1", "1.1.0"})
+  @ValueSource(strings = {"1.0.0", "1.0.1", "1.1.0-rc.1", "1.1.0", "2.0.0"})
   void incompatibleChangeFailsAndCannotBecomeTheBaseline(String version) throws IOException {
     baseline.renew("1.0.0", surface("a", "b"));
 
@@ -66,12 +69,27 @@ class BaselineTest {
   }
 
   @Test
-  void majorReleaseMayChangeAnything() throws IOException {
-    baseline.renew("1.0.0", surface("a"));
+  void majorReleaseMayChangeOnlyWhatItsOwnUpgradeStepsCover() throws IOException {
+    baseline.renew("1.0.0", surface("a", "a.field", "b", "c", "d"));
+    Files.writeString(
+        baseline.changelog(),
+        """
+        ## Unreleased
+        ### Upgrade steps
+        - Use e instead of a. <!-- covers: a -->
+        ### Fixed
+        - This is no upgrade step. <!-- covers: b -->
+        ## 1.0.0
+        ### Upgrade steps
+        - This one is older than the baseline. <!-- covers: c -->
+        """);
 
-    assertThat(baseline.incompatibleChanges("2.0.0-rc.1", surface("b"))).isEmpty();
-    baseline.renew("2.0.0", surface("b"));
-    assertThat(baseline.file()).hasContent("Ottla 2.0.0\nb");
+    assertThat(baseline.incompatibleChanges("2.0.0-rc.1", surface("e")))
+        .map(change -> change.split(": ", 2)[1])
+        .containsExactly("b", "c", "d");
+    assertThat(baseline.incompatibleChanges("1.1.0", surface("b", "c", "d"))).hasSize(2);
+    baseline.renew("2.0.0", surface("b", "c", "d"));
+    assertThat(baseline.file()).hasContent("Ottla 2.0.0\nb\nc\nd");
   }
 
   private static Surface surface(String... stableSubjects) {
