@@ -87,7 +87,7 @@ function CreateToken({ onClose }) {
           h(Field, {
             label: 'Grants',
             rows: 3,
-            hint: 'One per line, such as produce:orders, consume:orders-*, read:orders?mine or webhook:orders@customer-*',
+            hint: 'One per line, such as produce:orders, consume:orders@billing, read:orders?mine or webhook:orders@customer-*',
             ...bind('grants'),
           }),
         ),

@@ -2,10 +2,18 @@ package io.ottla.http.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.node.membership.Build;
 import io.ottla.http.server.StableLeaders;
+import io.ottla.security.authorization.Owner;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.transaction.KafkaTransactions.WritePermit;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.transaction.TransactionResult;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.testkit.EventSource;
 import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
@@ -15,9 +23,11 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -74,6 +84,44 @@ class AnyNodeTest {
         .ids()
         .forEach(
             _ -> send("POST", "/events?topic=$", "{'value':1}").problem(404, "topic_not_found"));
+  }
+
+  @Test
+  void everyNodeKnowsWhoOwnsAGroupAndATransactionalId() {
+    Permissions grants = Permissions.parse("produce:* consume:*");
+    Permissions owner = grants.assignedTo(Owner.ANONYMOUS);
+    Permissions stranger = grants.assignedTo(new Owner("token:stranger"));
+    send("POST", "/offset", "{'group':'$','topic':'$','to':'latest'}").ok(200);
+    var init = new InitProducer(owner.owner(), Optional.empty(), 3_600_000);
+    ProducerKey producer =
+        nodes
+            .services(1)
+            .kafkaTransactions(owner)
+            .initProducer(cluster(1), name, init)
+            .id()
+            .orElseThrow()
+            .producer();
+
+    for (int node : nodes.ids()) {
+      Function<Permissions, WritePermit> write =
+          caller ->
+              nodes
+                  .services(node)
+                  .kafkaTransactions(caller)
+                  .acquireWritePermit(cluster(node), name, producer, 1, true);
+      Function<Permissions, Object> describe =
+          caller ->
+              nodes.services(node).describeHistory(caller).groupProgress(Optional.empty(), name);
+
+      assertThatThrownBy(() -> write.apply(stranger)).hasMessageContaining("produce:*@" + name);
+      assertThatThrownBy(() -> describe.apply(stranger)).hasMessageContaining("describe:*@" + name);
+      assertThat(write.apply(owner).result()).isEqualTo(TransactionResult.DONE);
+      assertThat(describe.apply(owner)).isNotNull();
+    }
+  }
+
+  private static ServingCluster cluster(int node) {
+    return nodes.deployment(node).cluster(Optional.of("c1"));
   }
 
   @Test

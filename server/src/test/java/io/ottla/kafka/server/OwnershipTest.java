@@ -218,6 +218,7 @@ class OwnershipTest {
     assertNeedsGrant("clerk", "GET /group/team-billing", "describe:orders@team-billing");
     assertForbidden("plain", "GET /offset?group=clerks");
     server.ok("reader", "GET /offset?group=clerks");
+    assertThat(server.http("plain", "GET /metrics").statusCode()).isEqualTo(200);
   }
 
   @Test
