@@ -168,8 +168,11 @@
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>aws-core</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>http-client-spi</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>regions</artifactId><version>${aws-sdk.version}</version></dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>retries-spi</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sdk-core</artifactId><version>${aws-sdk.version}</version></dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sso</artifactId><version>${aws-sdk.version}</version></dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>ssooidc</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>utils</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${nimbus-jose-jwt.version}</version></dependency>

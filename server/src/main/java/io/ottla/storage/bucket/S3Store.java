@@ -128,12 +128,21 @@ final class S3Store implements ObjectStore {
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(
                 service -> service.chunkedEncodingEnabled(false).expectContinueThresholdInBytes(0L))
-            .overrideConfiguration(calls -> calls.apiCallTimeout(options.timeout()));
+            .overrideConfiguration(calls ->
+                calls
+                    .apiCallTimeout(options.timeout())
+                    .retryStrategy(retries -> retries.retryOnException(S3Store::isConflict)));
     url.endpoint()
         .ifPresent(
             endpoint -> builder.endpointOverride(endpoint).forcePathStyle(!url.isVirtualHosted()));
     options.credentials().ifPresent(builder::credentialsProvider);
     return builder.build();
+  }
+
+  /** S3 asks for a retry if a request overlaps a conditional write of its key. */
+  private static boolean isConflict(Throwable failure) {
+    return failure instanceof S3Exception response
+        && response.statusCode() == HttpURLConnection.HTTP_CONFLICT;
   }
 
   private record WatchedBuilder(Apache5HttpClient.Builder http)
@@ -260,6 +269,13 @@ final class S3Store implements ObjectStore {
       return client().getObject(request -> request.bucket(url.name()).key(fullKey).range(range));
     } catch (NoSuchKeyException e) {
       throw new NoSuchObjectException(location(), key);
+    } catch (S3Exception e) {
+      // S3 answers 403 for a missing key too, if s3:ListBucket is limited to a prefix.
+      if (e.statusCode() == HttpURLConnection.HTTP_FORBIDDEN
+          && list(key, "", 1).stream().noneMatch(object -> object.key().equals(key))) {
+        throw new NoSuchObjectException(location(), key);
+      }
+      throw e;
     }
   }
 
@@ -279,6 +295,7 @@ final class S3Store implements ObjectStore {
                         new ObjectInfo(
                             object.key().substring(url.prefix().length()), object.size()))
                     .filter(object -> ObjectKeys.isValid(object.key()))
+                    .dropWhile(object -> object.key().equals(startAfter)) // SeaweedFS repeats it.
                     .limit(checkedKeys)
                     .toList());
     requireAscending(startAfter, objects);
@@ -373,18 +390,18 @@ final class S3Store implements ObjectStore {
     String message =
         String.valueOf(
             failure instanceof SdkException sdk ? sdk.rawMessage() : failure.getMessage());
-    // The SDK has no types for these two failures, and its messages list every provider that it
-    // tried.
+    // The SDK has no types for these failures.
     if (message.startsWith("Unable to load credentials")) {
       return "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an"
-          + " AWS profile or role";
+          + " AWS profile or role (%s)".formatted(message);
     }
     if (message.startsWith("Unable to load region")) {
-      return "the region is unknown; add ?region=REGION to the URL, or set AWS_REGION";
+      return "the region is unknown; add ?region=REGION to the URL, or set AWS_REGION (%s)"
+          .formatted(message);
     }
     if (message.contains("PKIX path building failed")) {
-      return "the service's certificate is not from a trusted CA; set %s to a PEM file with its CA"
-          .formatted(CaBundle.VARIABLE);
+      return "the service's certificate is not from a trusted CA; set %s to a PEM file with its CA (%s)"
+          .formatted(CaBundle.VARIABLE, message);
     }
     return message;
   }
@@ -392,6 +409,7 @@ final class S3Store implements ObjectStore {
   private static String explainResponse(S3Exception response) {
     String code =
         Objects.requireNonNullElse(response.awsErrorDetails().errorCode(), "no error code");
+    String reason = response.awsErrorDetails().errorMessage();
     String explanation =
         switch (code) {
           case "NoSuchBucket" -> "the bucket does not exist; create it, or correct the URL";
@@ -408,11 +426,10 @@ final class S3Store implements ObjectStore {
               "the service does not support the request; it must support conditional writes"
                   + " (If-None-Match), and SSE-KMS if the URL has a kms_key";
           default ->
-              Objects.requireNonNullElse(
-                  response.awsErrorDetails().errorMessage(),
-                  "the endpoint did not send an S3 response");
+              reason == null ? "the endpoint did not send an S3 response" : "the request failed";
         };
-    return "%s (status %s, %s)".formatted(explanation, response.statusCode(), code);
+    return "%s (status %s, %s%s)"
+        .formatted(explanation, response.statusCode(), code, reason == null ? "" : ": " + reason);
   }
 
   /** Opens the content for each attempt. The SDK leaves it to the provider to close the streams. */

@@ -2,6 +2,7 @@ package io.ottla.storage.bucket;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -25,7 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
+import software.amazon.awssdk.core.exception.SdkClientException;
 
 /** Tests the S3 client against responses that a working service does not send. */
 class S3StoreTest {
@@ -46,6 +51,11 @@ class S3StoreTest {
   }
 
   private S3Store open(String moreParameters, Duration timeout) {
+    return open(moreParameters, timeout, () -> AwsBasicCredentials.create("id", "secret"));
+  }
+
+  private S3Store open(
+      String moreParameters, Duration timeout, AwsCredentialsProvider credentials) {
     var url =
         (BucketUrl.S3)
             BucketUrl.parse(
@@ -53,15 +63,15 @@ class S3StoreTest {
                     + server.getAddress().getPort()
                     + moreParameters);
     return new S3Store(
-        url,
-        new S3Store.Options(
-            Optional.of(() -> AwsBasicCredentials.create("id", "secret")),
-            Optional.empty(),
-            timeout));
+        url, new S3Store.Options(Optional.of(credentials), Optional.empty(), timeout));
   }
 
   private static void sendError(HttpExchange exchange, int status, String code) throws IOException {
-    byte[] body = ("<Error><Code>" + code + "</Code></Error>").getBytes(UTF_8);
+    send(exchange, status, "<Error><Code>" + code + "</Code></Error>");
+  }
+
+  private static void send(HttpExchange exchange, int status, String xml) throws IOException {
+    byte[] body = xml.getBytes(UTF_8);
     try (exchange) {
       exchange.sendResponseHeaders(status, body.length);
       exchange.getResponseBody().write(body);
@@ -83,6 +93,84 @@ class S3StoreTest {
     assertThatThrownBy(() -> StoredObjects.read(store, "a"))
         .isExactlyInstanceOf(BucketException.class)
         .hasMessageContainingAll("s3://name/prefix", explanation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "403, AccessDenied",
+    "403, InvalidObjectState",
+    "400, ExpiredToken",
+    "301, PermanentRedirect",
+    "503, SlowDown"
+  })
+  void errorKeepsTheReasonOfTheService(int status, String code) {
+    String error = "<Error><Code>" + code + "</Code><Message>its own reason</Message></Error>";
+    server.createContext("/", exchange -> send(exchange, status, error));
+
+    assertThatThrownBy(() -> StoredObjects.read(store, "a"))
+        .isExactlyInstanceOf(BucketException.class)
+        .hasMessageContainingAll("its own reason", code);
+  }
+
+  @Test
+  void errorKeepsTheReasonOfTheCredentialChain() {
+    AwsCredentialsProvider chain =
+        AwsCredentialsProviderChain.of(() -> {
+          throw SdkClientException.create("the token has expired");
+        });
+
+    try (S3Store anonymous = open("", HangTimeout.DURATION, chain)) {
+      assertThatThrownBy(() -> anonymous.list(""))
+          .hasMessageContainingAll("set AWS_ACCESS_KEY_ID", "the token has expired");
+    }
+  }
+
+  /** The credential chain loads these by their names. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "sso.auth.SsoProfileCredentialsProviderFactory",
+        "ssooidc.SsoOidcProfileTokenProviderFactory",
+        "sts.internal.StsWebIdentityCredentialsProviderFactory"
+      })
+  void credentialProvidersAreOnTheClassPath(String name) {
+    assertThatCode(() -> Class.forName("software.amazon.awssdk.services." + name))
+        .doesNotThrowAnyException();
+  }
+
+  @Test
+  void deniedObjectIsMissingOnlyIfTheListingLacksIt() throws IOException {
+    server.createContext("/", new FakeS3(Comparator.naturalOrder(), true));
+    store.create("ab", new byte[1]);
+    server.createContext("/name/prefix/", exchange -> sendError(exchange, 403, "AccessDenied"));
+
+    assertThatThrownBy(() -> store.open("a")).isInstanceOf(NoSuchObjectException.class);
+    assertThatThrownBy(() -> store.open("ab")).isExactlyInstanceOf(BucketException.class);
+  }
+
+  @Test
+  void writeIsRepeatedAfterAConflict() throws IOException {
+    server.createContext("/", new FakeS3(Comparator.naturalOrder(), true));
+    server.createContext(
+        "/name/prefix/a",
+        exchange -> {
+          server.removeContext(exchange.getHttpContext());
+          exchange.getRequestBody().readAllBytes();
+          sendError(exchange, 409, "ConditionalRequestConflict");
+        });
+
+    assertThat(store.create("a", new byte[1])).isTrue();
+  }
+
+  /** SeaweedFS does this in a bucket with versioning. */
+  @Test
+  void listingThatRepeatsItsStartKeyIsAccepted() throws IOException {
+    String entry = "<Contents><Key>prefix/%s</Key><Size>1</Size></Contents>";
+    String page =
+        "<ListBucketResult>" + entry.formatted("a") + entry.formatted("b") + "</ListBucketResult>";
+    server.createContext("/", exchange -> send(exchange, 200, page));
+
+    assertThat(store.list("", "a", 1)).containsExactly(new ObjectInfo("b", 1));
   }
 
   @Test
