@@ -32,6 +32,10 @@ final class BackupException extends IOException {
   /** A failure as it is sent between nodes. */
   record Failure(Cause cause, String message) {
     static Failure of(Throwable failure) {
+      if (failure instanceof BucketUnavailableException
+          && failure.getCause() instanceof BucketException answer) {
+        return of(answer);
+      }
       Cause cause =
           switch (failure) {
             case BackupException backup -> backup.kind;

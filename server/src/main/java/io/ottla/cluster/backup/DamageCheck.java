@@ -13,6 +13,7 @@ import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
 import io.ottla.state.metadata.BackupDamage.OffsetRange;
 import io.ottla.state.metadata.BackupDamage.Reason;
+import io.ottla.storage.bucket.BucketException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,8 +32,8 @@ import java.util.Set;
  * thread-safe.
  *
  * <p>Invariant: an object counts as damaged only if the bucket has answered, and the object is
- * still needed. An outage fails the check, and changes nothing. A wrong bucket changes nothing
- * either.
+ * still needed. A failed listing fails the check, and changes nothing. A failed download leaves
+ * only its object undecided. A wrong bucket changes nothing.
  */
 final class DamageCheck {
   /** Unavailable ranges come first, and the damage of earlier restore points last. */
@@ -48,8 +49,10 @@ final class DamageCheck {
   /** The keys to examine. Those that a listing cannot find again are first. */
   private final Set<String> candidates = new LinkedHashSet<>();
 
-  /** The known damage of offloaded segments that is not worth another download. */
-  private final Map<String, Reason> unchanged = new HashMap<>();
+  /** The offloaded segments that are known to be corrupt, and not worth another download. */
+  private final Set<String> unchanged = new HashSet<>();
+
+  private final Map<String, BucketException> undecided = new HashMap<>();
 
   /** The candidates that the newest restore point needs. */
   private final Map<String, ObjectRef> needed = new HashMap<>();
@@ -73,10 +76,10 @@ final class DamageCheck {
     this.archive = archive;
     this.known = participants.host().view().backupDamage();
     for (DamagedObject object : known.objects()) {
-      if (object.isCurrent() && object.reason().needsDownload()) {
+      if (object.isCurrent() && object.reason() == Reason.CORRUPT) {
         addCandidate(object.key());
         if (!rereadsUnavailable && !object.isRepairable()) {
-          unchanged.put(object.key(), object.reason());
+          unchanged.add(object.key());
         }
       }
     }
@@ -132,6 +135,11 @@ final class DamageCheck {
         found.size() + unlistedCount,
         known.checkedAtMs(),
         known.scrubbedKey());
+  }
+
+  /** Returns the store's errors for the objects that it did not supply, by their keys. */
+  Map<String, BucketException> undecided() {
+    return undecided;
   }
 
   /** Returns whether the check could tell which of the suspects the newest restore point needs. */
@@ -197,14 +205,14 @@ final class DamageCheck {
     if (sizeBytes.get() != object.sizeBytes()) {
       return Optional.of(Reason.TRUNCATED);
     }
-    if (unchanged.containsKey(object.key())) {
-      return Optional.of(unchanged.get(object.key()));
+    if (unchanged.contains(object.key())) {
+      return Optional.of(Reason.CORRUPT);
     }
     try {
-      archive.verify(object);
-      return Optional.empty();
-    } catch (DamagedArchiveException e) {
-      return Optional.of(e.isUnreadable() ? Reason.UNREADABLE : Reason.CORRUPT);
+      return archive.isIntact(object) ? Optional.empty() : Optional.of(Reason.CORRUPT);
+    } catch (BucketException e) {
+      undecided.put(object.key(), e);
+      return known.find(object.key()).map(DamagedObject::reason).filter(Reason.CORRUPT::equals);
     }
   }
 

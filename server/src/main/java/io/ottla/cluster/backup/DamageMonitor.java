@@ -156,10 +156,9 @@ final class DamageMonitor {
     BackupDamage damage = check.run(restorePoint, reports.unreadableDocuments());
     commit(damage);
     logChanges(before, damage);
-    isCheckWanted = false;
-    isFailing = false;
+    isCheckWanted = !check.undecided().isEmpty();
     if (check.hasReadRestorePoint() || restorePoint == 0) {
-      reports.remove(suspects);
+      reports.remove(suspects.stream().filter(key -> !check.undecided().containsKey(key)).toList());
     }
     List<DamagedObject> repairable =
         damage.objects().stream().filter(DamagedObject::isRepairable).toList();
@@ -173,6 +172,10 @@ final class DamageMonitor {
     } else if (isRetry || recheckAtMs == NEVER) {
       recheckAtMs = nowMs + RECHECK_GAPS * gapMs;
     }
+    if (!check.undecided().isEmpty()) {
+      throw check.undecided().values().iterator().next();
+    }
+    isFailing = false;
     demands.forEach(demand -> demand.complete(damage));
   }
 

@@ -11,6 +11,7 @@ import io.ottla.cluster.backup.archive.RestoreChain;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.ObjectInfo;
 import java.io.IOException;
 import java.util.HashSet;
@@ -73,7 +74,7 @@ final class GarbageCollection {
 
   /**
    * Runs the pass. It deletes nothing if a restore point or snapshot that has not expired is
-   * unreadable, because it is then unknown what that one needs.
+   * damaged or unavailable, because it is then unknown what that one needs.
    *
    * @return the keys of the objects that were found to be missing or corrupt
    */
@@ -209,18 +210,20 @@ final class GarbageCollection {
     return ObjectKeys.generation(key).orElse(Long.MAX_VALUE) < newest.lowWaterMark();
   }
 
-  /**
-   * Keeps each writer's first restore point, and any corrupt one, which may be such a restore
-   * point.
-   */
   private void deleteUnlessFence(String key) throws IOException {
     OptionalLong number = ObjectKeys.restorePointNumber(key);
-    if (number.isEmpty()
-        || !archive
-            .intactRestorePoint(number.getAsLong())
-            .map(RestorePoint::isFirstOfWriter)
-            .orElse(true)) {
+    if (number.isEmpty() || !mayBeFence(number.getAsLong())) {
       archive.delete(key);
+    }
+  }
+
+  /** Returns true for a writer's first restore point, and for any that cannot be read. */
+  private boolean mayBeFence(long number) throws IOException {
+    try {
+      return archive.restorePoint(number).isFirstOfWriter();
+    } catch (DamagedArchiveException | BucketException e) {
+      LOG.debug("keeping an expired restore point: cluster={}", archive.name(), e);
+      return true;
     }
   }
 

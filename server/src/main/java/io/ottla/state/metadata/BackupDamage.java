@@ -40,14 +40,9 @@ public record BackupDamage(
     TRUNCATED,
     @JsonProperty("corrupt")
     CORRUPT,
-    /** The store keeps failing to read it, while it serves other objects. */
+    /** No damage. Only the metadata of version 1.0 has it, until the next check of the backup. */
     @JsonProperty("unreadable")
     UNREADABLE;
-
-    /** Returns whether a listing of the bucket does not show this damage. */
-    public boolean needsDownload() {
-      return this == CORRUPT || this == UNREADABLE;
-    }
 
     /** Returns the name in the HTTP API. */
     public String text() {
@@ -103,7 +98,7 @@ public record BackupDamage(
 
   /**
    * Returns whether an offset is in one of the {@link #unavailableRanges}, and waiting will not
-   * help. A store may read an unreadable object again, such as when it stops throttling.
+   * help. That excludes {@link Reason#UNREADABLE}.
    */
   public boolean isUnavailable(UUID topicId, int partition, long offset) {
     return objects.stream()
@@ -128,11 +123,8 @@ public record BackupDamage(
     String consequence;
     if (objects.stream().anyMatch(object -> object.unavailable.isPresent())) {
       consequence =
-          "offloaded events are unavailable; "
-              + (first.reason == Reason.UNREADABLE
-                  ? "check the objects' storage class, key and permissions,"
-                  : "recover their objects from earlier versions,")
-              + " or give them up with: ottla backup now --accept-loss";
+          "offloaded events are unavailable; recover their objects from earlier versions, or give"
+              + " them up with: ottla backup now --accept-loss";
     } else if (first.isCurrent) {
       consequence = "the newest restore point is unusable until its data has been uploaded again";
     } else {

@@ -29,7 +29,6 @@ public final class RetryingStore implements ObjectStore {
   private final LongSupplier nanoTime;
   private final Sleeper sleeper;
   private final long startNanos;
-  private final Duration maxRetryTime;
 
   /** Lets time pass. */
   interface Sleeper {
@@ -47,27 +46,11 @@ public final class RetryingStore implements ObjectStore {
 
   RetryingStore(
       ObjectStore store, BooleanSupplier isCancelled, LongSupplier nanoTime, Sleeper sleeper) {
-    this(store, isCancelled, nanoTime, sleeper, MAX_RETRY_TIME);
-  }
-
-  private RetryingStore(
-      ObjectStore store,
-      BooleanSupplier isCancelled,
-      LongSupplier nanoTime,
-      Sleeper sleeper,
-      Duration maxRetryTime) {
-    this.maxRetryTime = maxRetryTime;
     this.nanoTime = nanoTime;
     this.sleeper = sleeper;
     this.startNanos = nanoTime.getAsLong();
     this.store = store;
     this.isCancelled = isCancelled;
-  }
-
-  /** Returns a view of a store that attempts a request three times, and waits for no outage. */
-  public static ObjectStore withoutWaiting(ObjectStore store) {
-    ObjectStore direct = store instanceof RetryingStore retrying ? retrying.store : store;
-    return new RetryingStore(direct, () -> false, System::nanoTime, Thread::sleep, Duration.ZERO);
   }
 
   private <T> T retry(StoreThreads.Task<T> request) throws IOException {
@@ -78,7 +61,7 @@ public final class RetryingStore implements ObjectStore {
       } catch (BucketException e) {
         long nowNanos = nanoTime.getAsLong();
         if (attempt == 1) {
-          deadlineNanos = nowNanos + Math.min(nowNanos - startNanos, maxRetryTime.toNanos());
+          deadlineNanos = nowNanos + Math.min(nowNanos - startNanos, MAX_RETRY_TIME.toNanos());
         }
         boolean mustWait = attempt >= IMMEDIATE_ATTEMPTS;
         if (e instanceof NoSuchObjectException

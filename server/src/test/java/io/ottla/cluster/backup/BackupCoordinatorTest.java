@@ -751,6 +751,22 @@ class BackupCoordinatorTest {
     assertBackedUp(cluster);
   }
 
+  /** A lifecycle rule archives such a restore point first, because it is never deleted. */
+  @Test
+  void unavailableRestorePointThatHasExpiredDoesNotStopTheCollection() throws IOException {
+    runForDays(cluster, 5);
+    ObjectRef orphan = archive.upload(ObjectKeys.newWal(2), Content.of(new byte[1]));
+    String first = ObjectKeys.restorePoint(1);
+    store.inject(
+        Fault.UNAVAILABLE,
+        request -> request.operation() == Operation.GET && request.key().endsWith(first));
+
+    runForDays(cluster, 2);
+
+    assertThat(archive.contains(orphan)).isFalse();
+    assertThat(archive.sizeBytesOf(first)).isPresent();
+  }
+
   /** Checks the deadline for deleted data that docs/backup.md states. */
   @ParameterizedTest
   @ValueSource(ints = {1, 23, 25})

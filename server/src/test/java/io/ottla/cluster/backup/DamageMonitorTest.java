@@ -8,6 +8,8 @@ import io.ottla.cluster.backup.archive.ObjectRef;
 import io.ottla.cluster.backup.archive.RestoreChain;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.state.metadata.BackupDamage;
+import io.ottla.state.metadata.BackupDamage.DamagedObject;
+import io.ottla.state.metadata.BackupDamage.Reason;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
@@ -17,6 +19,7 @@ import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -151,15 +154,51 @@ class DamageMonitorTest {
   }
 
   @Test
-  void objectThatTheStoreCannotReadIsDamagedAndRepaired() throws IOException {
+  void unavailableObjectIsNoDamageButKeepsTheScrubFromEnding() {
     store.inject(Fault.UNAVAILABLE, request -> isDownloadOf(request, walKey));
 
-    assertThat(scrub().describe().orElseThrow()).contains(walKey + " is unreadable");
+    for (int step = 0; step < 100; step++) {
+      assertThat(cluster.monitorDamage()).isEqualTo(BackupDamage.NONE);
+    }
 
-    RestorePoint repaired = cluster.round().orElseThrow();
+    store.heal();
+    assertThat(scrub().objects()).isEmpty();
+  }
+
+  @Test
+  void unavailableSuspectHidesNoOtherDamageAndIsExaminedLater() throws IOException {
+    String checkpointKey = archive.snapshot(newest.groups().getFirst()).checkpoint().key();
+    flipBit(walKey);
+    flipBit(checkpointKey);
+    store.inject(Fault.UNAVAILABLE, request -> isDownloadOf(request, walKey));
+    cluster.participant(1).damageReports().add(walKey);
+    cluster.participant(1).damageReports().add(checkpointKey);
+
+    assertThat(cluster.monitorDamage().objects())
+        .extracting(DamagedObject::key)
+        .containsExactly(checkpointKey);
+
+    store.heal();
+    assertThat(cluster.monitorDamage().find(walKey)).isPresent();
+  }
+
+  @Test
+  void corruptObjectRemainsDamagedWhileItIsUnavailable() throws IOException {
+    flipBit(walKey);
+    BackupDamage before = scrub();
+    store.inject(Fault.UNAVAILABLE, request -> isDownloadOf(request, walKey));
+    cluster.participant(1).damageReports().requestCheck();
+
+    assertThat(cluster.monitorDamage().objects()).hasSize(1).isEqualTo(before.objects());
+  }
+
+  @Test
+  void storedEntryOfAnUnreadableObjectIsDropped() {
+    var entry = new DamagedObject(walKey, Reason.UNREADABLE, true, Optional.empty());
+    cluster.setDamage(new BackupDamage(List.of(entry), 1, 0, ""));
+    store.inject(Fault.UNAVAILABLE, request -> isDownloadOf(request, walKey));
+
     assertThat(cluster.monitorDamage().objects()).isEmpty();
-    assertThat(SimulatedCluster.restore(ClusterArchive.of(store, cluster.identity()), repaired))
-        .isEqualTo(cluster.history);
   }
 
   @Test

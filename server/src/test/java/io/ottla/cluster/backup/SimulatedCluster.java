@@ -214,6 +214,10 @@ final class SimulatedCluster {
     return view.backupDamage();
   }
 
+  void setDamage(BackupDamage damage) {
+    apply(new MetadataCommand.SetBackupDamage(damage));
+  }
+
   /** Returns an unstarted archiver that can call the other nodes, but which they never call. */
   ClusterArchiver newUnreachableArchiver(int node) {
     return new ClusterArchiver(nodes.get(node - 1).host(), Optional.of(settings));

@@ -286,7 +286,6 @@ class BackupAdministrationTest {
     "/restore?topics=t&drill=true, drill",
     "/restore?into=c&take_over=true, take_over",
     "/restore?topics=t&rewind=true, rewind",
-    "/restore?force=true, force",
     "/restore?rewind=true&at=2020-01-01T00:00:00Z, cluster",
     "/restore?rewind=true&cluster=c1, at",
     "/restore?commits=false, commits",

@@ -17,6 +17,7 @@ import io.ottla.storage.bucket.Operation;
 import io.ottla.storage.bucket.StoredObjects;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -91,7 +92,7 @@ class BucketDamageTest {
   }
 
   @Test
-  void unreadableSegmentIsReportedAndCanBeGivenUp() throws IOException {
+  void unavailableSegmentIsGivenUpOnlyOnceItIsMissing() throws IOException {
     try (var server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store))) {
       Api api = server.api();
       TieredTopic topic = TieredTopic.create(api, "t");
@@ -102,10 +103,21 @@ class BucketDamageTest {
           request -> request.operation() == Operation.GET && request.key().contains(name));
       topic.read("offset=10").problem(503, "bucket_unavailable");
 
-      eventually(
-          () -> assertThat(status(api).findValuesAsString("reason")).containsExactly("unreadable"));
-      backUp(api, "").problem(422, "damaged_backup");
+      for (Api.Response refusal :
+          List.of(
+              backUp(api, "\"accept_loss\":true"),
+              backUp(api, "\"accept_loss\":true,\"take_over\":true"),
+              backUp(api, "\"to\":\"%s\"".formatted(scratch)),
+              api.restore("topics=t&as=copy&accept_loss=true", "{}"),
+              api.restore("topics=t&as=copy", "{}"))) {
+        assertThat(refusal.problem(503, "bucket_unavailable").required("detail").asString())
+            .contains("injected fault")
+            .doesNotContain("accept_loss");
+      }
+      assertThat(status(api).required("damage")).isEmpty();
 
+      bucket.damageSegment(Damage.REMOVED, topic, 10);
+      bucket.store.heal();
       JsonNode lost = backUp(api, "\"accept_loss\":true").ok(200).required("lost");
       assertThat(lost.findValuesAsString("first_offset")).containsExactly("10");
       assertThat(lost.findValuesAsString("last_offset")).containsExactly("19");

@@ -169,6 +169,7 @@ class ControllerFailoverTest {
             List.of(topic),
             Optional.of("copy-of-" + topic),
             Optional.empty(),
+            false,
             false);
     AtomicBoolean hasMoved = new AtomicBoolean();
     RestoreProgress moveWhileCopying =

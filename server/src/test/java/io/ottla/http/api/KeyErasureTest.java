@@ -566,6 +566,72 @@ class KeyErasureTest {
     }
   }
 
+  @ParameterizedTest
+  @Tag("merge")
+  @ValueSource(strings = {"/wal/", "/restore-point/"})
+  void restoreThatCannotLearnOfLaterErasuresFails(String prefix) throws IOException {
+    var bucket = new DamagedBucket();
+    var settings = Optional.of(TestBucketSettings.of(bucket.store, Duration.ofHours(1)));
+    String before;
+    List<String> earlier;
+    try (var server = EmbeddedDeployment.open(data.resolve("a"), new SystemDisk(), settings)) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.publish(0, 3);
+      before = topic.backUp();
+      earlier = bucket.keysContaining(prefix);
+      topic.awaitErasure(topic.startErasure());
+      topic.backUp();
+    }
+    List<String> later = new ArrayList<>(bucket.keysContaining(prefix));
+    later.removeAll(earlier);
+    List<String> restores = List.of("drill=true&at=" + before, "topics=t&into=d&at=" + before);
+
+    try (var server = EmbeddedDeployment.open(data.resolve("b"), new SystemDisk(), settings)) {
+      Api api = server.api();
+      bucket.store.inject(Fault.UNAVAILABLE, request -> later.contains(request.key()));
+      for (String restore : restores) {
+        api.restore(restore, "{}").problem(503, "bucket_unavailable");
+        api.restore(restore + "&accept_loss=true&force=true", "{}")
+            .problem(503, "bucket_unavailable");
+      }
+
+      bucket.store.heal();
+      for (String key : later) {
+        bucket.damage(DamagedBucket.Damage.FLIPPED_BIT, key, 0);
+      }
+      for (String restore : restores) {
+        JsonNode error =
+            api.restore(restore + "&accept_loss=true", "{}").problem(422, "damaged_backup");
+        assertThat(error.required("detail").asString()).contains("erasures", before, "force");
+        api.restore(restore + "&force=true&dry_run=true", "{}").ok(201);
+      }
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void rewindTakesErasuresFromItsClusterIfTheirObjectsAreDamaged() throws IOException {
+    var bucket = new DamagedBucket();
+    var settings = Optional.of(TestBucketSettings.of(bucket.store, Duration.ofHours(1)));
+    try (var server = EmbeddedDeployment.open(data, new SystemDisk(), settings)) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.publish(0, 3);
+      String rewind = "cluster=c&rewind=true&at=" + topic.backUp();
+      List<String> earlier = bucket.keysContaining("/wal/");
+      topic.awaitErasure(topic.startErasure());
+      topic.backUp();
+      for (String key : bucket.keysContaining("/wal/")) {
+        if (!earlier.contains(key)) {
+          bucket.damage(DamagedBucket.Damage.FLIPPED_BIT, key, 0);
+        }
+      }
+
+      assertRepeated(server.api().restore(rewind, "{}"));
+
+      assertThat(topic.keys("t", 0)).containsOnly("bob");
+    }
+  }
+
   @Test
   @Tag("merge")
   void undoneDeletionFinishesARunningErasureAndARewindOneInOffloadedSegments() throws IOException {

@@ -83,7 +83,12 @@ class RecoveryTimeBenchmark {
 
       var request =
           new RestoreBackup.RestoreRequest(
-              Optional.empty(), List.of("old"), Optional.of("copy"), Optional.empty(), false);
+              Optional.empty(),
+              List.of("old"),
+              Optional.of("copy"),
+              Optional.empty(),
+              false,
+              false);
       measure(
           "its offloaded topic of 100 MiB",
           slow,

@@ -237,10 +237,15 @@ class RestoreTest {
   void topicIsRestoredCompletelyOrNotAtAll() throws IOException {
     var request =
         new RestoreBackup.RestoreRequest(
-            Optional.of("other"), List.of("t"), Optional.empty(), Optional.empty(), false);
+            Optional.of("other"), List.of("t"), Optional.empty(), Optional.empty(), false, false);
     var renamed =
         new RestoreBackup.RestoreRequest(
-            Optional.of("other"), List.of("t"), Optional.of("copy"), Optional.empty(), false);
+            Optional.of("other"),
+            List.of("t"),
+            Optional.of("copy"),
+            Optional.empty(),
+            false,
+            false);
     var source = new BackupSelector(Optional.empty(), Optional.of("c"), Optional.empty(), false);
     try (var server = open()) {
       Api api = server.api();
@@ -327,6 +332,7 @@ class RestoreTest {
                     List.of(topic),
                     Optional.of(newName),
                     Optional.empty(),
+                    false,
                     false);
             return error(
                     new TestRestores(server.services().restoreBackup())
@@ -344,7 +350,7 @@ class RestoreTest {
   void restartDiscardsAnIncompleteTopic() throws IOException {
     var request =
         new RestoreBackup.RestoreRequest(
-            Optional.of("d"), List.of("t"), Optional.empty(), Optional.empty(), false);
+            Optional.of("d"), List.of("t"), Optional.empty(), Optional.empty(), false, false);
     AtomicBoolean isCopying = new AtomicBoolean();
     String id;
     try (var stopped = open()) {
@@ -415,7 +421,12 @@ class RestoreTest {
               .topics(
                   NEWEST,
                   new RestoreBackup.RestoreRequest(
-                      Optional.empty(), List.of("t"), Optional.of("u"), Optional.empty(), false),
+                      Optional.empty(),
+                      List.of("t"),
+                      Optional.of("u"),
+                      Optional.empty(),
+                      false,
+                      false),
                   RestoreProgress.NONE));
 
       assertThat(events(server.api(), "t").findValues("uid")).isNotEmpty().isEqualTo(uids);

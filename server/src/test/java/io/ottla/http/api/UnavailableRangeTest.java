@@ -274,9 +274,8 @@ class UnavailableRangeTest {
         .isEqualTo(allEventsExcept(10, endOfLoss));
   }
 
-  /** A store with checksums of its own fails the requests for a corrupt object. */
   @Test
-  void copyStepsOverASegmentThatTheStoreCannotRead(@TempDir Path copy) {
+  void copyNeverStepsOverAnUnavailableSegment(@TempDir Path copy) {
     backUp(api, "").ok(200);
     String segment = "%s/0/%020d.log".formatted(topic.id(), 10);
     bucket.store.inject(
@@ -293,11 +292,9 @@ class UnavailableRangeTest {
                 (_, _, _) -> {},
                 _ -> {}));
 
-    assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
-    assertThat(error.detail()).contains("incomplete", "offsets 10 to 19");
-    api.restore("topics=t&as=copy&accept_loss=true&from=" + copy, "{}").ok(201);
-    assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
-        .isEqualTo(allEventsExcept(10, 20));
+    assertThat(error.code()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
+    api.restore("topics=t&as=copy&accept_loss=true&from=" + copy, "{}")
+        .problem(404, "backup_not_found");
   }
 
   @Test

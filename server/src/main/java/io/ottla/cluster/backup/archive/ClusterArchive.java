@@ -10,7 +10,6 @@ import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.RetryingStore;
 import io.ottla.storage.segment.SegmentSalvage;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -34,9 +33,9 @@ import java.util.regex.Pattern;
  *
  * <h2>Failure</h2>
  *
- * A {@link DamagedArchiveException} means that an object is missing, corrupt or {@linkplain
- * UnreadableObjects unreadable}. Any other {@code IOException}, such as an outage, says nothing
- * about the backup.
+ * A {@link DamagedArchiveException} needs a definite answer of the store: an object is missing, or
+ * has the wrong size or checksum. Any other {@code IOException}, such as throttling, a denial or a
+ * broken transfer, says nothing about the object, however often it recurs.
  *
  * @param name the name of the cluster
  * @param id its {@link ClusterIdentity#backupId}
@@ -137,8 +136,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    */
   public RestorePoint restorePoint(long number) throws IOException {
     String key = ObjectKeys.restorePoint(number);
-    RestorePoint restorePoint =
-        UnreadableObjects.read(this, key, source -> source.readRestorePoint(key));
+    RestorePoint restorePoint = readRestorePoint(key);
     if (restorePoint.number() != number || restorePoint.parent() >= number) {
       throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
@@ -318,19 +316,15 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /**
-   * Downloads a whole object, and discards it.
+   * Downloads a whole object, and discards it. Continues a broken download.
    *
    * @throws DamagedArchiveException unless it has the expected size and hash
    */
   public void verify(ObjectRef object) throws IOException {
-    UnreadableObjects.read(
-        this,
-        object.key(),
-        source -> {
-          try (InputStream in = source.open(object)) {
-            return in.transferTo(OutputStream.nullOutputStream());
-          }
-        });
+    ClusterArchive source = store instanceof RetryingStore ? this : withRetries(() -> false);
+    try (InputStream in = source.open(object)) {
+      in.transferTo(OutputStream.nullOutputStream());
+    }
   }
 
   /** Like {@link #verify}, but returns false for an object that is damaged. */
@@ -348,28 +342,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     long sizeBytes = sizeBytesOf(object.key()).orElse(0L);
     return sizeBytes == object.sizeBytes() && isIntact(object)
         ? Optional.empty()
-        : Optional.of(
-            new SegmentSalvage.DamagedObject(this::openForSalvage, object.key(), sizeBytes));
-  }
-
-  /** Opens a range of a damaged object, of less than 2 GiB. An unreadable range reads as zeros. */
-  public InputStream openForSalvage(String key, long positionBytes, long lengthBytes)
-      throws IOException {
-    byte[] bytes = new byte[Math.toIntExact(lengthBytes)];
-    try {
-      int count =
-          UnreadableObjects.read(
-              this,
-              key,
-              source -> {
-                try (InputStream in = source.open(key, positionBytes, lengthBytes)) {
-                  return in.readNBytes(bytes, 0, bytes.length);
-                }
-              });
-      return new ByteArrayInputStream(bytes, 0, count);
-    } catch (DamagedArchiveException e) {
-      return new ByteArrayInputStream(new byte[bytes.length]);
-    }
+        : Optional.of(new SegmentSalvage.DamagedObject(this::open, object.key(), sizeBytes));
   }
 
   /** Lists the archive, and returns the keys of those objects that are missing or truncated. */
@@ -405,14 +378,9 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     if (object.sizeBytes() > MAX_READ_BYTES) {
       throw tooLarge(object.key());
     }
-    return UnreadableObjects.read(
-        this,
-        object.key(),
-        source -> {
-          try (InputStream in = source.open(object)) {
-            return readExactly(in, object.key(), object.sizeBytes());
-          }
-        });
+    try (InputStream in = open(object)) {
+      return readExactly(in, object.key(), object.sizeBytes());
+    }
   }
 
   private static byte[] readExactly(InputStream in, String key, long sizeBytes) throws IOException {

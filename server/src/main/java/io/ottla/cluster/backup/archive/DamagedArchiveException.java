@@ -1,14 +1,9 @@
 package io.ottla.cluster.backup.archive;
 
-import io.ottla.storage.bucket.BucketException;
-import io.ottla.storage.bucket.NoSuchObjectException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Indicates that the store answered, but that an object of a backup is missing, corrupt or
- * unreadable.
- */
+/** Indicates that the store has answered, and that an object of a backup is missing or corrupt. */
 public final class DamagedArchiveException extends IOException {
   private static final long serialVersionUID = 1L;
 
@@ -21,11 +16,6 @@ public final class DamagedArchiveException extends IOException {
   public DamagedArchiveException(String key, String problem, @Nullable Throwable cause) {
     super("backup object " + key + " " + problem, cause);
     this.key = key;
-  }
-
-  /** Returns whether the store has the object, but keeps failing to read it. */
-  public boolean isUnreadable() {
-    return getCause() instanceof BucketException cause && !(cause instanceof NoSuchObjectException);
   }
 
   /** Returns the object's key, relative to the cluster's directory. */

@@ -106,12 +106,6 @@ public final class BackupCopier {
       }
       source.copyUnverifiedTo(target, object.key());
       return false;
-    } catch (IOException e) {
-      if (!ObjectKeys.isSegment(object.key()) || source.isIntact(object)) {
-        throw e;
-      }
-      onDamaged.accept(object.key());
-      return false; // The store works, but cannot read this object.
     }
   }
 

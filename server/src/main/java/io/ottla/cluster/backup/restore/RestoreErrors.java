@@ -8,6 +8,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.copy.DiskReserveException;
 import io.ottla.storage.bucket.BucketException;
+import io.ottla.storage.bucket.NoSuchObjectException;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
@@ -31,6 +32,10 @@ public final class RestoreErrors {
           CorruptEntryException _ ->
           ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is damaged: " + message);
       case UnsupportedArchiveException _ -> ServiceError.of(ErrorCode.RESTORE_FAILED, message);
+      case BucketUnavailableException _
+          when failure.getCause() instanceof BucketException answer
+              && !(answer instanceof NoSuchObjectException) ->
+          of(answer);
       case BucketUnavailableException _ ->
           ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, message + ACCEPT_LOSS_HINT);
       case BucketException _ -> ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, message);

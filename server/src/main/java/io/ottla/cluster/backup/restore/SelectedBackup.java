@@ -190,8 +190,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     long number = damagedNumber;
     String key = damagedKey;
     while (true) {
-      number =
-          archive.lastNumberUpTo(Math.min(number - 1, ObjectKeys.generation(key).orElse(number)));
+      number = lastNumberBefore(archive, number, key);
       if (number == 0 || number < newest.lowWaterMark()) {
         return "no earlier restore point is complete";
       }
@@ -213,6 +212,13 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
         key = e.key();
       }
     }
+  }
+
+  /** Returns the last restore point below a number that may not need a damaged object, or 0. */
+  private static long lastNumberBefore(ClusterArchive archive, long number, String damagedKey)
+      throws IOException {
+    return archive.lastNumberUpTo(
+        Math.min(number - 1, ObjectKeys.generation(damagedKey).orElse(number)));
   }
 
   public RestorePointSummary summary() {
@@ -252,25 +258,40 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
   }
 
   /**
-   * Reads the metadata that knows the most erasures: the newest that is intact, and is not merely
-   * an earlier one that a restore has made the newest again.
+   * Reads the metadata that knows the most erasures: the newest that is not merely an earlier one
+   * that a restore has made the newest again. Always fails if that is unavailable.
+   *
+   * @param skipsDamage whether the newest intact metadata may stand in for damaged metadata, whose
+   *     erasures are then missed. Otherwise that damage fails with {@code DAMAGED_BACKUP}
    */
-  public ClusterView readLatestErasures() throws IOException {
+  public ClusterView readLatestErasures(boolean skipsDamage) throws IOException {
     ClusterArchive archive = chain.archive();
-    long selected = chain.restorePoint().number();
     long number = newest.number();
-    while (number > selected) {
-      RestorePoint point = archive.lastIntact(number).orElse(chain.restorePoint());
-      number = point.number() - 1;
-      if (point.number() > selected && point.kind() != RestorePoint.Kind.TAKE_OVER) {
-        try (RestoreChain other = RestoreChain.load(archive, point)) {
-          return readMetadata(other);
-        } catch (DamagedArchiveException e) {
-          number = Math.min(number, ObjectKeys.generation(e.key()).orElse(number));
+    while (number > chain.restorePoint().number()) {
+      try {
+        RestorePoint point = archive.restorePoint(number);
+        if (point.kind() != RestorePoint.Kind.TAKE_OVER) {
+          try (RestoreChain other = RestoreChain.load(archive, point)) {
+            return readMetadata(other);
+          }
         }
+        number--;
+      } catch (DamagedArchiveException e) {
+        if (!skipsDamage) {
+          throw unknownErasures(e);
+        }
+        number = lastNumberBefore(archive, number, e.key());
       }
     }
     return readMetadata();
+  }
+
+  private ServiceException unknownErasures(DamagedArchiveException damage) {
+    return new ServiceException(
+        ErrorCode.DAMAGED_BACKUP,
+        ("%s, so the erasures by key since %s are unknown, and erased keys could return: recover"
+                + " the object, or add \"force\" and request those erasures again")
+            .formatted(damage.getMessage(), chain.restorePoint().time()));
   }
 
   /** Runs an operation on any restore point of this backup. */

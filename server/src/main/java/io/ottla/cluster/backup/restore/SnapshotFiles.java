@@ -132,8 +132,7 @@ final class SnapshotFiles {
       if (isIncluded ? scope.damagedKeys().contains(key) : !segment.isOffloaded()) {
         DamagedObject source =
             isIncluded
-                ? new DamagedObject(
-                    archive::openForSalvage, key, archive.sizeBytesOf(key).orElse(0L))
+                ? new DamagedObject(archive::open, key, archive.sizeBytesOf(key).orElse(0L))
                 : DamagedObject.EMPTY;
         SegmentSalvage salvage = segment.salvage(source);
         List<SegmentSalvage.Part> parts = salvage.findParts();

@@ -325,20 +325,15 @@ public final class BackupRoutes {
         throw fields.invalid(name, "applies only to a restore of topics");
       }
     }
-    boolean isRewind = fields.bool("rewind").orElse(false);
-    boolean isForced = fields.bool("force").orElse(false);
-    if (isForced && !isRewind) {
-      throw fields.invalid("force", "applies only to a rewind");
-    }
     return new RestoreBackup.ClusterRequest(
         fields.bool("take_over").orElse(false),
         fields.bool("drill").orElse(false),
-        isRewind,
-        isForced);
+        fields.bool("rewind").orElse(false),
+        fields.bool("force").orElse(false));
   }
 
   private static RestoreBackup.RestoreRequest parseTopicsRequest(Fields fields) {
-    for (String name : List.of("take_over", "drill", "rewind", "force")) {
+    for (String name : List.of("take_over", "drill", "rewind")) {
       if (fields.bool(name).orElse(false)) {
         throw fields.invalid(name, "applies only to a restore of an entire cluster");
       }
@@ -348,7 +343,8 @@ public final class BackupRoutes {
         parseTopics(fields),
         fields.text("as"),
         fields.bool("commits"),
-        parseReplaysQueues(fields));
+        parseReplaysQueues(fields),
+        fields.bool("force").orElse(false));
   }
 
   private static boolean parseReplaysQueues(Fields fields) {

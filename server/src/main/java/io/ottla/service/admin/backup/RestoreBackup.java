@@ -87,13 +87,15 @@ public final class RestoreBackup {
    *     true unless the topic is renamed
    * @param replaysQueues whether existing queues and webhooks deliver all restored events of their
    *     topics, instead of continuing with their progress in the backup
+   * @param isForced whether to proceed although damage hides later erasures by key
    */
   public record RestoreRequest(
       Optional<String> cluster,
       List<String> topics,
       Optional<String> newName,
       Optional<Boolean> includeCommits,
-      boolean replaysQueues) {
+      boolean replaysQueues,
+      boolean isForced) {
     public RestoreRequest {
       topics = List.copyOf(topics);
     }
@@ -119,8 +121,8 @@ public final class RestoreBackup {
    * @param isDrill whether the cluster never writes to the bucket, and starts with paused webhooks
    *     and schedules
    * @param isRewind whether it replaces the running cluster that the selector names
-   * @param isForced whether a rewind proceeds although that cluster has unfinished jobs, or it
-   *     could not be undone
+   * @param isForced whether to proceed although damage hides later erasures by key, or a rewind
+   *     discards unfinished jobs or could not be undone
    */
   public record ClusterRequest(
       boolean takesOver, boolean isDrill, boolean isRewind, boolean isForced) {}
@@ -243,6 +245,7 @@ public final class RestoreBackup {
             .with("topics", request.topics())
             .with("as", request.newName())
             .with("commits", request.includeCommits())
+            .with("force", Optional.of(true).filter(_ -> request.isForced()))
             .with("queues", request.replaysQueues() ? "replay" : "continue");
     SelectedBackup.Operation<Outcome> restore =
         point -> {
@@ -362,7 +365,8 @@ public final class RestoreBackup {
     Optional<ErrorCode> failure = Optional.empty();
     try (ReplayedCluster backup = replay(point, topics, selector.acceptsLoss(), progress)) {
       TopicHistory history = TopicHistory.of(deployment, point);
-      backup.repeatErasures(topics, request.newName(), history.latestErasures(point), progress);
+      ClusterView latest = history.latestErasures(point, request.isForced());
+      backup.repeatErasures(topics, request.newName(), latest, progress);
       boolean isDryRun = progress.record().isDryRun();
       Optional<Cluster> target = findCluster(clusterName);
       if (target.isEmpty()) {

@@ -64,8 +64,8 @@ final class TopicHistory {
   }
 
   /** Returns the metadata that knows the most erasures by key of a backup's cluster. */
-  ClusterView latestErasures(SelectedBackup backup) throws IOException {
-    return local.isPresent() ? local.get().view() : backup.readLatestErasures();
+  ClusterView latestErasures(SelectedBackup backup, boolean skipsDamage) throws IOException {
+    return local.isPresent() ? local.get().view() : backup.readLatestErasures(skipsDamage);
   }
 
   /** Compares a restored topic with what its original has had last. Blocks to query the leaders. */

@@ -182,15 +182,31 @@ class SelectedBackupTest {
     }
   }
 
-  @Test
-  void objectThatAloneKeepsFailingIsReportedAsUnreadable() {
-    String key = ObjectKeys.restorePoint(3);
-    FaultyStore store = new FaultyStore(backup.store);
-    store.inject(Fault.UNAVAILABLE, request -> request.key().endsWith(key));
+  @ParameterizedTest
+  @EnumSource(names = {"UNAVAILABLE", "SHORT_BODY"})
+  void objectThatAloneKeepsFailingIsUnavailable(Fault fault) throws IOException {
+    for (ObjectInfo object : backup.store.list("")) {
+      FaultyStore store = new FaultyStore(backup.store);
+      store.inject(fault, request -> request.key().equals(object.key()));
+      MemoryStore target = new MemoryStore();
 
-    assertThat(errorOf(() -> verify(store, NEWEST)).detail())
-        .contains(key + " is unreadable")
-        .endsWith("--at 1970-01-01T00:00:02Z");
+      for (ServiceError error :
+          List.of(
+              errorOf(() -> verify(store, NEWEST)), errorOf(() -> copy(store, target, NEWEST)))) {
+        assertThat(error.code()).as(object.key()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
+        assertThat(error.detail()).contains("injected fault");
+      }
+      assertThat(errorOf(() -> verify(target, NEWEST)).code())
+          .isEqualTo(ErrorCode.BACKUP_NOT_FOUND);
+    }
+  }
+
+  @Test
+  void timeNeverSelectsAnEarlierRestorePointInPlaceOfAnUnavailableOne() {
+    FaultyStore store = new FaultyStore(backup.store);
+    store.inject(Fault.UNAVAILABLE, request -> request.key().endsWith(ObjectKeys.restorePoint(2)));
+
+    assertThat(errorOf(() -> verify(store, at(2))).code()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
   }
 
   @Test
