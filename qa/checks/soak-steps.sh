@@ -39,6 +39,7 @@ for_each_step() {
   "$step" console qa/checks/console
   "$step" keycloak qa/checks/keycloak
   "$step" bucket qa/checks/bucket
+  "$step" bucket-faults qa/checks/bucket-faults
   "$step" sql qa/checks/sql
   "$step" clients qa/checks/clients "$seeded"
   # A small machine cannot start two deployments of six nodes at once. DefaultTopicsIT always uses one server.
