@@ -714,7 +714,9 @@ paths:
           schema: {type: boolean, default: false}
         - name: force
           in: query
-          description: 'Whether to rewind a cluster although it has unfinished jobs or dead letters, or the rewind could not be undone'
+          description: |
+            Whether to proceed although damage in the backup hides later erasures by key, which are then not repeated. Also whether to rewind
+            a cluster although it has unfinished jobs or dead letters, or the rewind could not be undone.
           schema: {type: boolean, default: false}
         - name: dry_run
           in: query
