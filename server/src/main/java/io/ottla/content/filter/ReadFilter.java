@@ -19,26 +19,45 @@ import java.util.Optional;
  * @param requested the client's own filter
  * @param key the key that the client has asked for, which counts as part of its filter. See {@link
  *     #matchesKey}
+ * @param times the timestamps that the client has asked for, which also count as part of its filter
  */
 public record ReadFilter(
-    Optional<List<Filter>> granted, Optional<Filter> requested, Optional<ByteBuffer> key)
+    Optional<List<Filter>> granted,
+    Optional<Filter> requested,
+    Optional<ByteBuffer> key,
+    Optional<TimeRange> times)
     implements EventPredicate {
   /** Selects every event. */
   public static final ReadFilter NONE = of(Optional.empty());
 
-  /** Creates a filter for events with any key. */
-  public ReadFilter(Optional<List<Filter>> granted, Optional<Filter> requested) {
-    this(granted, requested, Optional.empty());
+  /** The timestamps {@code [sinceMs, untilMs)}, in epoch milliseconds. */
+  public record TimeRange(long sinceMs, long untilMs) {}
+
+  /** Creates a filter for events with any timestamp. */
+  public ReadFilter(
+      Optional<List<Filter>> granted, Optional<Filter> requested, Optional<ByteBuffer> key) {
+    this(granted, requested, key, Optional.empty());
   }
 
   /** Returns a copy with another requested key. */
   public ReadFilter withKey(Optional<ByteBuffer> newKey) {
-    return new ReadFilter(granted, requested, newKey);
+    return new ReadFilter(granted, requested, newKey, times);
+  }
+
+  /** Returns a copy that selects only the events with these timestamps. */
+  public ReadFilter within(TimeRange range) {
+    return new ReadFilter(granted, requested, key, Optional.of(range));
+  }
+
+  /** Returns whether a timestamp is in the requested range, if there is one. */
+  public boolean matchesTime(long timestampMs) {
+    return times.isEmpty()
+        || (times.get().sinceMs() <= timestampMs && timestampMs < times.get().untilMs());
   }
 
   /** Returns the filter for a principal that may see all events. */
   public static ReadFilter of(Optional<Filter> requested) {
-    return new ReadFilter(Optional.empty(), requested);
+    return new ReadFilter(Optional.empty(), requested, Optional.empty());
   }
 
   /**
@@ -90,7 +109,7 @@ public record ReadFilter(
 
   /** Returns whether there is nothing to evaluate. */
   public boolean selectsAll() {
-    return granted.isEmpty() && requested.isEmpty() && key.isEmpty();
+    return granted.isEmpty() && requested.isEmpty() && key.isEmpty() && times.isEmpty();
   }
 
   /**

@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A stateless request to read one partition without a consumer. Exactly one of {@code offset} and
- * {@code from} is present.
+ * A stateless request to read one partition without a consumer. It starts at {@code offset} if that
+ * is present, and otherwise at {@code from}.
  *
  * @param topicId the expected topic id; if empty, the topic that currently has this name is read
- * @param until the exclusive end of the read; empty for none. It is resolved once, and is capped at
- *     the partition's end offset at that time
- * @param cursor where an earlier read ended, which replaces {@code offset} and {@code from}. If
- *     that position no longer exists, a stream starts again at {@code from}, or at the oldest event
+ * @param until if present, the read ends at the partition's present end offset. A time also selects
+ *     events; see {@link ReadResolver.ReadableTopic#within}
+ * @param cursor where an earlier read ended, which replaces the start position. If that position no
+ *     longer exists, a stream starts again at {@code from}, or at the oldest event
  */
 public record FetchRequest(
     Optional<String> cluster,

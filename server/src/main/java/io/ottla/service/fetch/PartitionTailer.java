@@ -116,7 +116,10 @@ public final class PartitionTailer implements AutoCloseable {
 
   private static PartitionTailer open(
       ReadResolver resolver, FetchRequest request, BatchReader batchReader, boolean isStream) {
-    ReadableTopic topicRef = resolver.topic(request.cluster(), request.topic(), request.filter());
+    ReadableTopic topicRef =
+        resolver
+            .topic(request.cluster(), request.topic(), request.filter())
+            .within(request.from(), request.until());
     Topic topic = topicRef.topic();
     UUID requestedId = request.topicId().orElse(topic.id());
     if (!requestedId.equals(topic.id())) {

@@ -13,6 +13,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.coordinator.DeletionChecks;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScan;
+import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Topic;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -44,6 +45,23 @@ public final class ReadResolver {
     /** Returns a copy that selects only the events with a stored key, if one is given. */
     public ReadableTopic withKey(Optional<ByteBuffer> key) {
       return new ReadableTopic(cluster, topic, filter.withKey(key), permissions);
+    }
+
+    /**
+     * Returns a copy for a bounded read. Timestamps can be out of order, so no range of offsets is
+     * equivalent to a range of times, and each event must be tested. Without {@code until}, or with
+     * {@code latest}, {@code from} is only a position.
+     */
+    public ReadableTopic within(Optional<StartFrom> from, Optional<StartFrom> until) {
+      if (until.isEmpty() || until.get() instanceof StartFrom.Latest) {
+        return this;
+      }
+      var range = new ReadFilter.TimeRange(timeMs(from), timeMs(until));
+      return new ReadableTopic(cluster, topic, filter.within(range), permissions);
+    }
+
+    private static long timeMs(Optional<StartFrom> bound) {
+      return bound.orElse(null) instanceof StartFrom.At(long timeMs) ? timeMs : Long.MIN_VALUE;
     }
 
     /** Starts the scan for one response. */
@@ -94,7 +112,7 @@ public final class ReadResolver {
           "the read grant names a filter that is not in this server's filters setting: "
               + String.join(", ", names.get()));
     }
-    return new ReadFilter(Optional.of(granted), requested);
+    return new ReadFilter(Optional.of(granted), requested, Optional.empty());
   }
 
   /** Throws {@link ServiceException} if the topic or its cluster has been deleted. */

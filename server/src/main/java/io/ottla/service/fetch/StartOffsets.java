@@ -43,15 +43,17 @@ public final class StartOffsets {
   }
 
   /**
-   * Resolves the exclusive end of a bounded read. Here the latest position is the log end offset,
-   * so that the read includes every event that has been acknowledged.
+   * Resolves the exclusive end of a bounded read. This is the log end offset even for a time, since
+   * any acknowledged event may have an earlier timestamp.
    */
-  static OptionalLong resolveEnd(
-      PartitionReader reader, UUID topicId, int partition, StartFrom until)
-      throws LeaderCallException, BucketUnavailableException {
-    return until instanceof StartFrom.Latest
-        ? reader.offsets(topicId, partition).stream().mapToLong(LogOffsets::logEndOffset).findAny()
-        : resolve(reader, topicId, partition, until);
+  public static OptionalLong resolveEnd(
+      PartitionReader reader, UUID topicId, int partition, StartFrom until) {
+    return reader.offsets(topicId, partition).stream()
+        .mapToLong(
+            until instanceof StartFrom.Earliest
+                ? LogOffsets::logStartOffset
+                : LogOffsets::logEndOffset)
+        .findAny();
   }
 
   /**

@@ -202,6 +202,7 @@ class TopicWatcherTest {
                 Optional.empty(),
                 topic,
                 StartFrom.EARLIEST,
+                Optional.empty(),
                 cursor,
                 Optional.of(filter),
                 Optional.empty(),

@@ -205,7 +205,7 @@ final class EventsQuery {
 
   TopicRequest topicRequest() {
     rejectWithoutConsumer(CONSUMER_FIELDS);
-    for (String field : List.of("offset", "until", "topic_id")) {
+    for (String field : List.of("offset", "topic_id")) {
       if (fields.has(field)) {
         throw fields.invalid(
             field,
@@ -227,6 +227,7 @@ final class EventsQuery {
         fields
             .startFrom("from")
             .orElse(order == KeyOrder.OLDEST ? StartFrom.EARLIEST : StartFrom.LATEST),
+        until(),
         lastEventId.isEmpty() ? fields.text("cursor") : Optional.of(lastEventId),
         filter,
         key,
@@ -308,16 +309,14 @@ final class EventsQuery {
 
     OptionalLong offset = fields.longInteger("offset", 0, Long.MAX_VALUE);
     Optional<StartFrom> from = fields.startFrom("from");
-    if (offset.isPresent() && from.isPresent()) {
+    boolean isTimeRange =
+        from.orElse(null) instanceof StartFrom.At && until().orElse(null) instanceof StartFrom.At;
+    if (offset.isPresent() && from.isPresent() && !isTimeRange) {
       throw ServiceException.invalid("from", "\"from\" cannot be combined with \"offset\".");
     }
 
     if (offset.isEmpty() && from.isEmpty()) {
       from = Optional.of(new StartFrom.Earliest());
-    }
-    if (fields.has("until") && format == ResponseFormat.SERVER_SENT_EVENTS) {
-      throw fields.invalid(
-          "until", "is not supported with text/event-stream; use application/x-ndjson");
     }
     return new FetchRequest(
         fields.text("cluster"),
@@ -326,10 +325,18 @@ final class EventsQuery {
         fields.partition().getAsInt(),
         offset.isPresent() ? Optional.of(offset.getAsLong()) : Optional.empty(),
         from,
-        fields.startFrom("until"),
+        until(),
         filter,
         limits(),
         partitionCursor());
+  }
+
+  private Optional<StartFrom> until() {
+    if (fields.has("until") && format == ResponseFormat.SERVER_SENT_EVENTS) {
+      throw fields.invalid(
+          "until", "is not supported with text/event-stream; use application/x-ndjson");
+    }
+    return fields.startFrom("until");
   }
 
   private Optional<UUID> topicId() {

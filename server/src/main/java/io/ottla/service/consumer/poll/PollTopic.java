@@ -41,16 +41,19 @@ public final class PollTopic {
    * A request to read a topic.
    *
    * @param from where to start if there is no cursor
+   * @param until if present, the read ends at the partitions' present end offsets. A time also
+   *     selects events; see {@link ReadableTopic#within}
    * @param cursor a cursor or event id from an earlier read of this topic in the same order
    * @param key the stored key of the events to return, in publish order across partitions
    * @param isPlainTextKey whether the key was given as text that no schema can have encoded
    * @param order is {@code OLDEST} unless there is a key. With {@code NEWEST}, the read returns the
-   *     events before {@code from}
+   *     events before {@code from}, unless {@code until} is a time
    */
   public record TopicRequest(
       Optional<String> cluster,
       String topic,
       StartFrom from,
+      Optional<StartFrom> until,
       Optional<String> cursor,
       Optional<Filter> filter,
       Optional<ByteBuffer> key,
@@ -105,7 +108,10 @@ public final class PollTopic {
 
   private TopicTailer open(TopicRequest request, boolean isStream) {
     ReadableTopic source =
-        resolver.topic(request.cluster(), request.topic(), request.filter()).withKey(request.key());
+        resolver
+            .topic(request.cluster(), request.topic(), request.filter())
+            .withKey(request.key())
+            .within(Optional.of(request.from()), request.until());
     if (request.isPlainTextKey()) {
       TextKeys.validate(source.cluster(), source.topic(), "key");
     }
@@ -113,8 +119,7 @@ public final class PollTopic {
         source.filter().memoryBytes() + PARTITION_BYTES * source.topic().partitions();
     request.limits().reserveReaderMemory(memoryBytes);
     PollFetcher fetcher = firstFetcher(source, request, isStream);
-    return new TopicTailer(
-        resolver, source, fetcher, request.limits(), watchers, batchReader, request.order());
+    return new TopicTailer(resolver, source, fetcher, request, watchers, batchReader);
   }
 
   private PollFetcher firstFetcher(ReadableTopic source, TopicRequest request, boolean isStream) {
@@ -144,9 +149,12 @@ public final class PollTopic {
   }
 
   private PollFetcher start(ReadableTopic source, TopicRequest request) {
+    boolean isBackwardRange =
+        request.order() == KeyOrder.NEWEST && source.filter().times().isPresent();
+    StartFrom from = isBackwardRange ? StartFrom.LATEST : request.from();
     Map<TopicPartition, StartFrom> starts = new HashMap<>();
     for (int partition = 0; partition < source.topic().partitions(); partition++) {
-      starts.put(new TopicPartition(source.topic().id(), partition), request.from());
+      starts.put(new TopicPartition(source.topic().id(), partition), from);
     }
     Map<TopicPartition, Long> offsets =
         LeaderRetry.call(source.cluster(), () -> StartOffsets.resolve(source.cluster(), starts));

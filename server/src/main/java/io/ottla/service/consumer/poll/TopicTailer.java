@@ -1,16 +1,19 @@
 package io.ottla.service.consumer.poll;
 
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.service.consumer.poll.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollResult.Skipped;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.ReadResolver.ReadableTopic;
 import io.ottla.service.fetch.StartOffsets;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.cursor.CursorInput;
 import io.ottla.state.group.model.StartFrom;
@@ -22,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -51,6 +55,10 @@ public final class TopicTailer implements AutoCloseable {
   private final @Nullable KeyFetcher keyFetcher;
 
   private final KeyOrder order;
+
+  /** The exclusive end of each partition. Empty unless the read is bounded and goes forwards. */
+  private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
+
   private PollFetcher fetcher;
   private List<TopicPartition> partitions = List.of();
   private TopicWatcher.@Nullable Subscriber subscriber;
@@ -61,21 +69,39 @@ public final class TopicTailer implements AutoCloseable {
       ReadResolver resolver,
       ReadableTopic source,
       PollFetcher fetcher,
-      ReadLimits limits,
+      PollTopic.TopicRequest request,
       TopicWatchers watchers,
-      BatchReader batchReader,
-      KeyOrder order) {
+      BatchReader batchReader) {
     this.resolver = resolver;
     this.source = source;
     this.cluster = source.cluster();
     this.fetcher = fetcher;
-    this.limits = limits;
+    this.limits = request.limits();
     this.watchers = watchers;
-    this.order = order;
+    this.order = request.order();
     this.keyFetcher =
         source.filter().key().isPresent() ? new KeyFetcher(cluster, batchReader, order) : null;
     this.usesWatcher = !source.filter().requiredEqualities().isEmpty();
+    if (request.until().isPresent() && order == KeyOrder.OLDEST) {
+      LeaderRetry.run(cluster, () -> resolveEnds(request.until().get()));
+    }
     this.waiter = cluster.waiters().register(List.of());
+  }
+
+  private void resolveEnds(StartFrom until) {
+    for (int number = 0; number < source.topic().partitions(); number++) {
+      var partition = new TopicPartition(source.topic().id(), number);
+      OptionalLong end =
+          fetcher
+              .leader(partition)
+              .map(leader ->
+                  StartOffsets.resolveEnd(
+                      leader, partition.topicId(), partition.partition(), until))
+              .orElse(OptionalLong.empty());
+      endOffsets.put(
+          partition,
+          end.orElseThrow(() -> CoordinatorErrors.unreadable(cluster, partition).exception()));
+    }
   }
 
   /**
@@ -115,6 +141,7 @@ public final class TopicTailer implements AutoCloseable {
   TopicEvents poll() throws InterruptedException {
     if (!cluster.isMultiNode()
         || keyFetcher != null
+        || !endOffsets.isEmpty()
         || limits.maxWait().isZero()
         || fetcher.positions().size() < source.topic().partitions()) {
       return next(limits.maxWait());
@@ -130,9 +157,15 @@ public final class TopicTailer implements AutoCloseable {
     waiter.await(RETRY_BACKOFF_NANOS);
   }
 
-  /** Returns whether a read from the newest event has returned the oldest one. */
+  /** Returns whether a bounded read has reached its end, or a backward read the oldest event. */
   public boolean isComplete() {
-    return keyFetcher != null && keyFetcher.isComplete();
+    if (endOffsets.isEmpty()) {
+      return keyFetcher != null && keyFetcher.isComplete();
+    }
+    // Only a read finds out that a position is past the end because the log was truncated.
+    return !partitions.isEmpty()
+        && endOffsets.entrySet().stream()
+            .allMatch(end -> fetcher.positions().getOrDefault(end.getKey(), -1L) >= end.getValue());
   }
 
   private List<PartitionRecords> fetch() {
@@ -247,6 +280,7 @@ public final class TopicTailer implements AutoCloseable {
         records.stream().map(run -> new TopicPartition(topic.id(), run.partition())).toList();
     EventIds forward = new EventCursors(cursor, completed, partitionOrder);
     EventIds ids = order == KeyOrder.OLDEST ? forward : new BackwardIds(forward);
+    ScanSummary scan = completed.scanSummary();
     return new TopicEvents(
         cluster.name(),
         topic.name(),
@@ -254,7 +288,7 @@ public final class TopicTailer implements AutoCloseable {
         cursor,
         ids,
         skipped,
-        completed.scanSummary(),
+        endOffsets.isEmpty() ? scan : new ScanSummary(scan.errors(), !isComplete()),
         completed.isFull());
   }
 

@@ -170,7 +170,8 @@ public final class FilteredScan {
   /** The errors of a grant's filter concern foreign events, so only the metric counts them. */
   private Verdict evaluate(StoredRecord record, EventContent event) {
     Verdict granted = filter.evaluateGranted(event);
-    if (granted == Verdict.MATCH && !filter.matchesKey(record)) {
+    if (granted == Verdict.MATCH
+        && !(filter.matchesTime(record.timestampMs()) && filter.matchesKey(record))) {
       return Verdict.NO_MATCH;
     }
     if (granted != Verdict.MATCH || filter.requested().isEmpty()) {

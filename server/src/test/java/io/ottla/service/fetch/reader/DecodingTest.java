@@ -238,7 +238,8 @@ class DecodingTest {
     register(1, "n");
     StoredRecord record = readAll(batchOf(value(2, 6) + "secret")).records().getFirst();
     var grant =
-        new ReadFilter(Optional.of(List.of(Filter.compileForGrant(text))), Optional.empty());
+        new ReadFilter(
+            Optional.of(List.of(Filter.compileForGrant(text))), Optional.empty(), Optional.empty());
 
     assertThat(grant.evaluateGranted(new EventContent("t", record))).isEqualTo(expected);
   }
