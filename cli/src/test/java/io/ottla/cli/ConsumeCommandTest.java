@@ -190,8 +190,6 @@ class ConsumeCommandTest {
   void stopsAtRequestedPosition() {
     stubBothPartitions();
 
-    assertThat(shell.run("consume", "liked", "--until", "1970-01-01T00:00:00.025Z").out())
-        .isEqualTo("\"a\"\n\"b\"\n");
     assertThat(shell.run("consume", "liked", "-p0", "--until", "1").out()).isEqualTo("\"a\"\n");
     assertThat(shell.run("consume", "liked", "--until", "-1").out()).isEqualTo("\"a\"\n\"b\"\n");
     assertThat(shell.run("consume", "liked", "--until", "earliest").out()).isEmpty();
@@ -321,12 +319,13 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void timeRangeSelectsEventsWhoseTimestampsAreOutOfOrder() {
+  void everyFetchOfATimeRangeHasBothBounds() {
     shell.server.stub("GET /topic/mixed", 200, TOPIC_WITH_LEADERS.replace("liked", "mixed"));
-    String query = QUERY.replace("liked", "mixed").replace("wait_ms=1000", "wait_ms=0");
-    stubFetch(query + "&partition=0&from=10", 2, eventJson(0, 0, 10, "0"), eventJson(0, 1, 9, "1"));
-    stubFetch(
-        query + "&partition=1&from=10", 7, eventJson(1, 5, 25, "5"), eventJson(1, 6, 24, "6"));
+    String query = QUERY.replace("liked", "mixed") + "&from=10&until=25";
+    String first = query.replace("wait_ms=1000", "wait_ms=0");
+    stubFetch(first + "&partition=0", 2, eventJson(0, 0, 10, "0"));
+    stubFetch(first + "&partition=1", 6);
+    stubFetch(query + "&partition=1&cursor=c6", 7, eventJson(1, 6, 24, "6"));
 
     assertThat(
             shell.run(
@@ -365,6 +364,21 @@ class ConsumeCommandTest {
 
     assertThat(shell.run("consume", "liked", "-p1", "-o", "1970-01-01T00:00:00.025Z").out())
         .isEqualTo("6\n");
+  }
+
+  @Test
+  void reportsEventsThatAreDeletedDuringTheRead() {
+    stubFetch(QUERY + "&partition=1&offset=5", 6, eventJson(1, 5, 20, "5"));
+    shell.server.stub(
+        QUERY + "&partition=1&cursor=c6",
+        410,
+        "{\"code\":\"offset_out_of_range\",\"retriable\":false,\"start_offset\":7}");
+    stubFetch(QUERY + "&partition=1&offset=7", 7);
+
+    assertThat(shell.run("consume", "liked", "-p1"))
+        .isEqualTo(
+            new Result(
+                0, "5\n", "ottla: offsets 6 to 6 of liked-1 were deleted before they were read\n"));
   }
 
   @Test

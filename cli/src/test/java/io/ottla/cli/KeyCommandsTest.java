@@ -55,6 +55,18 @@ class KeyCommandsTest {
         .isEqualTo(new Result(0, "", ""));
   }
 
+  @Test
+  void readReportsDeletedEvents() {
+    shell.server.stub(
+        "GET /topic/liked", 200, Shell.TOPIC.replace("\"leader\":null", "\"leader\":1"));
+    String skipped = "'skipped':[{'topic':'liked','partition':0,'from':1,'to':6}]";
+    stubPage(READ, "'events':[],'cursor':'a'," + skipped);
+    stubPage(READ + "&cursor=a", "'events':[],'cursor':'a'");
+
+    assertThat(shell.run("consume", "liked", "--key", "k").err())
+        .isEqualTo("ottla: offsets 1 to 5 of liked-0 were deleted before they were read\n");
+  }
+
   private void stubPage(String request, String fields) {
     shell.server.stub(request, 200, ("{'cluster':'c1'," + fields + "}").replace('\'', '"'));
   }

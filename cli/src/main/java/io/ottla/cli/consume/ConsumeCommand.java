@@ -17,12 +17,12 @@ import io.ottla.client.consumer.ReadRequest;
 import io.ottla.client.wire.Retries;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -170,9 +170,9 @@ public final class ConsumeCommand extends ServerCommand {
     if (follow) {
       console().exitOnBrokenPipe();
     }
-    Printer printer = new Printer(console(), eventFormat(), count, timestampFilter());
+    Printer printer = new Printer(console(), eventFormat(), count);
     try (OttlaAdmin admin = new OttlaAdmin(server());
-        OttlaReader reader = new OttlaReader(server(), Duration.ZERO)) {
+        OttlaReader reader = new OttlaReader(server(), Duration.ZERO, printer::warn)) {
       Retrier retrier =
           follow ? Retrier.withoutTimeout(console()) : Retrier.withDefaultTimeout(console());
       ReadContext context = new ReadContext(admin, reader, describeTopic(admin, retrier), retrier);
@@ -232,18 +232,6 @@ public final class ConsumeCommand extends ServerCommand {
     return partition == null
         ? selectPartitions(PartitionBounds.readAll(context.reader(), cluster.name(), topic))
         : List.of(PartitionBounds.read(context.reader(), cluster.name(), topic, partition));
-  }
-
-  /**
-   * Returns the filter for a time range. Timestamps can be out of order, so no range of offsets is
-   * equivalent to it. A group cannot filter, because it would commit past the omitted events.
-   */
-  private LongPredicate timestampFilter() {
-    if (group != null || !(end instanceof ReadPosition.Timestamp(long untilMs))) {
-      return _ -> true;
-    }
-    long sinceMs = start instanceof ReadPosition.Timestamp(long startMs) ? startMs : Long.MIN_VALUE;
-    return timestampMs -> sinceMs <= timestampMs && timestampMs < untilMs;
   }
 
   private EventFormat eventFormat() {
@@ -461,7 +449,12 @@ public final class ConsumeCommand extends ServerCommand {
         ? PartitionSource.atTime(
             context.reader(), context.retrier(), printer, info.partition(), timestampMs)
         : PartitionSource.atOffset(
-            context.reader(), context.retrier(), printer, info.partition(), start.offsetIn(info));
+            context.reader(),
+            context.retrier(),
+            printer,
+            info.partition(),
+            start.offsetIn(info),
+            start instanceof ReadPosition.Offset);
   }
 
   /**
@@ -542,8 +535,16 @@ public final class ConsumeCommand extends ServerCommand {
 
   private ReadRequest request(ReadContext context, int maxBytes) {
     int maxEvents = Math.clamp(count, 1, MAX_FETCH_EVENTS);
-    return new ReadRequest(clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT)
-        .withFilter(filter)
-        .withRaw(raw);
+    ReadRequest request =
+        new ReadRequest(clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT)
+            .withFilter(filter)
+            .withRaw(raw);
+    // A group cannot select by timestamp, because it would commit past the omitted events.
+    if (group != null || !(end instanceof ReadPosition.Timestamp(long untilMs))) {
+      return request;
+    }
+    Instant since =
+        start instanceof ReadPosition.Timestamp(long ms) ? Instant.ofEpochMilli(ms) : null;
+    return request.withTimeRange(since, Instant.ofEpochMilli(untilMs));
   }
 }

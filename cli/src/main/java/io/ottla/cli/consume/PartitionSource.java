@@ -3,10 +3,12 @@ package io.ottla.cli.consume;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Retrier;
 import io.ottla.client.OttlaException;
+import io.ottla.client.TopicPartition;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.PartitionPage;
 import io.ottla.client.consumer.ReadRequest;
+import io.ottla.client.consumer.SkippedRange;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -38,6 +40,10 @@ final class PartitionSource {
   private @Nullable String cursor;
 
   private boolean hasFetched;
+
+  /** Whether the user has named the start offset, and so expects the events from there on. */
+  private boolean isStartExplicit;
+
   private boolean blockedByTransaction;
   private final Deque<JsonEvent> events = new ArrayDeque<>();
   private @Nullable JsonEvent current;
@@ -59,8 +65,15 @@ final class PartitionSource {
 
   /** Returns a source that starts at the given offset. */
   static PartitionSource atOffset(
-      OttlaReader reader, Retrier retrier, Printer printer, int partition, long offset) {
-    return new PartitionSource(reader, retrier, printer, partition, null, offset);
+      OttlaReader reader,
+      Retrier retrier,
+      Printer printer,
+      int partition,
+      long offset,
+      boolean isExplicit) {
+    var source = new PartitionSource(reader, retrier, printer, partition, null, offset);
+    source.isStartExplicit = isExplicit;
+    return source;
   }
 
   /**
@@ -174,7 +187,10 @@ final class PartitionSource {
     } catch (OttlaException e) {
       if (e.attributes().get("start_offset") instanceof Long startOffset
           && startOffset > nextOffset) {
-        // Retention has removed the events at nextOffset.
+        if (hasFetched || isStartExplicit) {
+          var id = new TopicPartition(request.topic(), partition);
+          printer.warn(new SkippedRange(id, nextOffset, startOffset).message());
+        }
         nextOffset = startOffset;
         startTimestampMs = null;
         cursor = null;

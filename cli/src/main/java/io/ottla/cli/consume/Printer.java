@@ -7,15 +7,12 @@ import io.ottla.client.consumer.Page;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Prints events up to a maximum count. Not thread-safe. */
 final class Printer {
   private final Console console;
   private final EventFormat format;
-
-  private final LongPredicate timestampFilter;
   private final Set<Integer> reportedPartitions = new HashSet<>();
   private final AtomicBoolean reportedFilterErrors = new AtomicBoolean();
   private long remaining;
@@ -23,8 +20,7 @@ final class Printer {
   /** The terminator of the last printed event; null if it has already been written. */
   private byte @Nullable [] pendingTerminator;
 
-  Printer(Console console, EventFormat format, long maxEvents, LongPredicate timestampFilter) {
-    this.timestampFilter = timestampFilter;
+  Printer(Console console, EventFormat format, long maxEvents) {
     this.console = console;
     this.format = format;
     this.remaining = maxEvents;
@@ -61,11 +57,12 @@ final class Printer {
     }
   }
 
-  /** Prints the event if its timestamp passes the filter. */
+  /** Prints a warning on standard error. Any thread may call this. */
+  void warn(String message) {
+    console.printMessage("ottla: " + message);
+  }
+
   void print(JsonEvent event) {
-    if (!timestampFilter.test(event.record().timestamp())) {
-      return;
-    }
     writePendingTerminator();
     format.print(console, event);
     ConsumerRecord record = event.record();

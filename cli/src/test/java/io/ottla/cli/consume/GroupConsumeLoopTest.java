@@ -79,7 +79,7 @@ class GroupConsumeLoopTest {
     var console =
         new Console(
             InputStream.nullInputStream(), out, OutputStream.nullOutputStream(), Map.of(), "");
-    var printer = new Printer(console, EventFormat.parse("%p:%o ", new byte[0]), count, _ -> true);
+    var printer = new Printer(console, EventFormat.parse("%p:%o ", new byte[0]), count);
     var request = new ReadRequest(null, "t", 9, 9, Duration.ZERO);
     var address = ServerAddress.of(server.url().toString());
     try (var reader = new OttlaReader(address, Duration.ZERO);

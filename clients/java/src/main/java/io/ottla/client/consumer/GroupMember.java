@@ -87,6 +87,7 @@ final class GroupMember {
     GroupSession.SendTime sentAt = session.now();
     GroupPage page = transport.call(request, PageParser::groupPage);
     session.onPoll(sentAt, page.membership());
+    page.skipped().forEach(range -> LOG.log(Level.WARNING, range.message()));
     return page;
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
  * @param consumerId the member's consumer id
  * @param cursor the cursor for the next poll
  * @param membership the member's partitions
+ * @param skipped the offsets that were deleted before they were read
  * @param filterErrors see {@link Page#filterErrors}
  * @param scanLimitReached see {@link Page#scanLimitReached}
  */
@@ -19,6 +20,7 @@ public record GroupPage(
     long consumerId,
     String cursor,
     Membership membership,
+    List<SkippedRange> skipped,
     long filterErrors,
     boolean scanLimitReached)
     implements Page {}

@@ -9,6 +9,8 @@ import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Retries;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Retriable failures are logged and retried until the call's deadline, to which a read adds its
  * {@code maxWait}. An interrupt ends a call. An empty response that did not come from the partition
  * leader counts as the retriable error {@code no_leader}.
+ *
+ * <p>If events were deleted before they were read, a read of one partition fails with {@code
+ * offset_out_of_range}. Other reads continue, log a warning, and list them in the page.
  */
 @Experimental
 public final class OttlaReader implements AutoCloseable {
@@ -30,6 +35,7 @@ public final class OttlaReader implements AutoCloseable {
 
   private final Transport transport;
   private final Duration timeout;
+  private final Consumer<String> warnings;
 
   /**
    * Creates a reader whose calls have a deadline of two minutes. Does not connect until the first
@@ -49,11 +55,24 @@ public final class OttlaReader implements AutoCloseable {
    * @throws IllegalArgumentException if the timeout is negative
    */
   public OttlaReader(ServerAddress server, Duration timeout) {
+    this(server, timeout, message -> LOG.log(System.Logger.Level.WARNING, message));
+  }
+
+  /**
+   * Creates a reader that does not log. Does not connect until the first call.
+   *
+   * @param server the server address and credentials
+   * @param timeout the deadline of each call; zero for a single attempt of up to 30 s
+   * @param warnings receives the warnings about retries and deleted events, in the calling thread
+   * @throws IllegalArgumentException if the timeout is negative
+   */
+  public OttlaReader(ServerAddress server, Duration timeout, Consumer<String> warnings) {
     if (timeout.isNegative()) {
       throw new IllegalArgumentException("timeout is out of range: " + timeout);
     }
     this.transport = new Transport(server);
     this.timeout = timeout;
+    this.warnings = warnings;
   }
 
   /**
@@ -80,7 +99,7 @@ public final class OttlaReader implements AutoCloseable {
    */
   public PartitionPage read(ReadRequest request, int partition, String from) {
     return call(
-        eventsRequest(request).query("partition", partition).query("from", from),
+        withFrom(eventsRequest(request).query("partition", partition), request, from),
         PageParser::partitionPage);
   }
 
@@ -113,8 +132,10 @@ public final class OttlaReader implements AutoCloseable {
    * @return the events and the cursor for the next read
    */
   public TopicPage readTopic(ReadRequest request, String from, @Nullable String cursor) {
-    Request read = eventsRequest(request).query("partition", "all").query("from", from);
-    return call(withCursor(read.query("cursors", true), cursor), PageParser::topicPage);
+    Request read = withFrom(eventsRequest(request).query("partition", "all"), request, from);
+    TopicPage page = call(withCursor(read.query("cursors", true), cursor), PageParser::topicPage);
+    warnOf(page.skipped());
+    return page;
   }
 
   /**
@@ -149,12 +170,8 @@ public final class OttlaReader implements AutoCloseable {
    * @return the events, and the new member's consumer id and cursor
    */
   public GroupPage join(ReadRequest request, String group, String from) {
-    Request join =
-        eventsRequest(request)
-            .query("group", group)
-            .query("from", from)
-            .query("auto_commit", false);
-    return call(join, PageParser::groupPage);
+    Request join = withFrom(eventsRequest(request).query("group", group), request, from);
+    return pollGroup(join);
   }
 
   /**
@@ -168,7 +185,17 @@ public final class OttlaReader implements AutoCloseable {
    */
   public GroupPage poll(ReadRequest request, long consumerId, @Nullable String cursor) {
     Request poll = eventsRequest(request).query("consumer_id", consumerId);
-    return call(withCursor(poll, cursor).query("auto_commit", false), PageParser::groupPage);
+    return pollGroup(withCursor(poll, cursor));
+  }
+
+  private GroupPage pollGroup(Request poll) {
+    GroupPage page = call(poll.query("auto_commit", false), PageParser::groupPage);
+    warnOf(page.skipped());
+    return page;
+  }
+
+  private void warnOf(List<SkippedRange> skipped) {
+    skipped.forEach(range -> warnings.accept(range.message()));
   }
 
   /**
@@ -180,6 +207,10 @@ public final class OttlaReader implements AutoCloseable {
   public Membership heartbeat(long consumerId) {
     return call(
         Request.post("consumer", Long.toString(consumerId), "heartbeat"), Membership::ofHeartbeat);
+  }
+
+  private static Request withFrom(Request read, ReadRequest request, String from) {
+    return request.since() == null ? read.query("from", from) : read;
   }
 
   private static Request withCursor(Request request, @Nullable String cursor) {
@@ -208,6 +239,8 @@ public final class OttlaReader implements AutoCloseable {
         .query("max_events", request.maxEvents())
         .query("max_bytes", request.maxBytes())
         .query("wait_ms", request.maxWait().toMillis())
+        .query("from", request.since() == null ? null : request.since().toEpochMilli())
+        .query("until", request.until() == null ? null : request.until().toEpochMilli())
         .header("Accept", "application/json")
         .maxWait(request.maxWait());
   }
@@ -215,12 +248,7 @@ public final class OttlaReader implements AutoCloseable {
   private <T> T call(Request request, Function<Response, T> parser) {
     return timeout.isZero()
         ? transport.call(request, parser)
-        : transport.callWithRetries(
-            request,
-            timeout,
-            false,
-            message -> LOG.log(System.Logger.Level.WARNING, message),
-            parser);
+        : transport.callWithRetries(request, timeout, false, warnings, parser);
   }
 
   @Override

@@ -13,8 +13,8 @@ public sealed interface Page permits PartitionPage, TopicPage, GroupPage {
   long filterErrors();
 
   /**
-   * {@return whether a read by filter or key ended early, so that more events may match even if
-   * this page is empty}
+   * {@return whether a read by filter, key or time range ended early, so that more events may match
+   * even if this page is empty}
    */
   boolean scanLimitReached();
 

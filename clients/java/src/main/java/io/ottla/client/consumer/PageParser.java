@@ -87,6 +87,7 @@ final class PageParser {
     return new TopicPage(
         parsed.events(),
         fields.text("cursor"),
+        fields.objects("skipped", SkippedRange::of),
         fields.count("filter_errors"),
         isScanLimitReached,
         parsed.events().isEmpty() && !isScanLimitReached && !fields.has("skipped"));
@@ -100,6 +101,7 @@ final class PageParser {
         fields.number("consumer_id"),
         fields.text("cursor"),
         Membership.of(fields),
+        fields.objects("skipped", SkippedRange::of),
         fields.count("filter_errors"),
         fields.isTrue("scan_limit_reached"));
   }

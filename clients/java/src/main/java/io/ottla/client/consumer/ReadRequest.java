@@ -3,6 +3,7 @@ package io.ottla.client.consumer;
 import io.ottla.client.Experimental;
 import io.ottla.client.wire.Utf8;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the only key to read, as text; or null. See {@link #withKey(String)}
  * @param keyBase64 the only key to read, in Base64; or null. See {@link #withKey(byte[])}
  * @param newestFirst whether to read a key's events backwards
+ * @param since the lowest timestamp, inclusive; or null. See {@link #withTimeRange}
+ * @param until the exclusive end of the timestamps; null for an unbounded read
  */
 @Experimental
 public record ReadRequest(
@@ -32,7 +35,9 @@ public record ReadRequest(
     boolean raw,
     @Nullable String key,
     @Nullable String keyBase64,
-    boolean newestFirst) {
+    boolean newestFirst,
+    @Nullable Instant since,
+    @Nullable Instant until) {
 
   /**
    * Creates a request without a filter.
@@ -45,7 +50,7 @@ public record ReadRequest(
    */
   public ReadRequest(
       @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
-    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false, null, null, false);
+    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false, null, null, false, null, null);
   }
 
   /**
@@ -55,7 +60,18 @@ public record ReadRequest(
    */
   public ReadRequest withFilter(@Nullable String newFilter) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, newFilter, raw, key, keyBase64, newestFirst);
+        cluster,
+        topic,
+        maxEvents,
+        maxBytes,
+        maxWait,
+        newFilter,
+        raw,
+        key,
+        keyBase64,
+        newestFirst,
+        since,
+        until);
   }
 
   /**
@@ -65,7 +81,18 @@ public record ReadRequest(
    */
   public ReadRequest withMaxWait(Duration newMaxWait) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, newMaxWait, filter, raw, key, keyBase64, newestFirst);
+        cluster,
+        topic,
+        maxEvents,
+        maxBytes,
+        newMaxWait,
+        filter,
+        raw,
+        key,
+        keyBase64,
+        newestFirst,
+        since,
+        until);
   }
 
   /**
@@ -75,7 +102,18 @@ public record ReadRequest(
    */
   public ReadRequest withRaw(boolean isRaw) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, filter, isRaw, key, keyBase64, newestFirst);
+        cluster,
+        topic,
+        maxEvents,
+        maxBytes,
+        maxWait,
+        filter,
+        isRaw,
+        key,
+        keyBase64,
+        newestFirst,
+        since,
+        until);
   }
 
   /**
@@ -87,7 +125,18 @@ public record ReadRequest(
   public ReadRequest withKey(byte[] storedKey) {
     String encoded = Base64.getEncoder().encodeToString(storedKey);
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, null, encoded, newestFirst);
+        cluster,
+        topic,
+        maxEvents,
+        maxBytes,
+        maxWait,
+        filter,
+        raw,
+        null,
+        encoded,
+        newestFirst,
+        since,
+        until);
   }
 
   /**
@@ -108,7 +157,9 @@ public record ReadRequest(
         raw,
         Utf8.requireEncodable(textKey),
         null,
-        newestFirst);
+        newestFirst,
+        since,
+        until);
   }
 
   /**
@@ -119,6 +170,42 @@ public record ReadRequest(
    */
   public ReadRequest withNewestFirst(boolean isNewestFirst) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, key, keyBase64, isNewestFirst);
+        cluster,
+        topic,
+        maxEvents,
+        maxBytes,
+        maxWait,
+        filter,
+        raw,
+        key,
+        keyBase64,
+        isNewestFirst,
+        since,
+        until);
+  }
+
+  /**
+   * {@return a copy of this request that reads only the existing events with timestamps in a range,
+   * even if they are out of order} The server scans to the end of the log for them. A group does
+   * not support it.
+   *
+   * @param newSince the lowest timestamp, inclusive, which also replaces the call's {@code from};
+   *     null for no lower bound, unless {@code from} is a time
+   * @param newUntil the exclusive end. Both are truncated to milliseconds
+   */
+  public ReadRequest withTimeRange(@Nullable Instant newSince, Instant newUntil) {
+    return new ReadRequest(
+        cluster,
+        topic,
+        maxEvents,
+        maxBytes,
+        maxWait,
+        filter,
+        raw,
+        key,
+        keyBase64,
+        newestFirst,
+        newSince,
+        newUntil);
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
  *
  * @param events see {@link Page#events}
  * @param cursor the cursor for the next read
+ * @param skipped the offsets that were deleted before they were read
  * @param filterErrors see {@link Page#filterErrors}
  * @param scanLimitReached see {@link Page#scanLimitReached}
  * @param atEnd whether the read has returned all events that exist at present. Only an empty page
@@ -17,6 +18,7 @@ import java.util.List;
 public record TopicPage(
     List<JsonEvent> events,
     String cursor,
+    List<SkippedRange> skipped,
     long filterErrors,
     boolean scanLimitReached,
     boolean atEnd)

@@ -58,7 +58,7 @@ public final class FakeTopic {
       response.append(",\"uid\":\"u").append(i).append("\"");
       response.append(",\"timestamp\":7,").append(events.get(i)).append('}');
     }
-    response.append("],\"assignment\":[{\"topic\":\"t\",\"partition\":0}],\"skipped\":[{}]");
+    response.append("],\"assignment\":[{\"topic\":\"t\",\"partition\":0}],\"unknown\":[{}]");
     response.append(",\"cursor\":\"").append(to).append("\"}");
     return Reply.of(200, response.toString().getBytes(StandardCharsets.UTF_8));
   }
