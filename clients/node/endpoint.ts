@@ -1,5 +1,6 @@
 import { OttlaError, PartlyCommitted, type Problem } from './errors.js';
 import { type Reply, senderFor } from './http.js';
+import { fromJson } from './json.js';
 import { proxyFor } from './proxy.js';
 import { addRawValues } from './raw-values.js';
 import { VERSION } from './version.js';
@@ -101,7 +102,7 @@ export function retryAfterMs({ headers }: Reply): number {
 
 function parseJson(text: string) {
   try {
-    return JSON.parse(text);
+    return fromJson(text);
   } catch {
     return undefined;
   }

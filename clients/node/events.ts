@@ -8,13 +8,13 @@ export interface NewEvent {
    * Text or bytes. Events with the same key go to the same partition, which preserves their order. Only a key with a schema may be other
    * JSON.
    */
-  key?: string | number | boolean | object | null;
+  key?: string | number | bigint | boolean | object | null;
   key_base64?: string;
   /** The registered schema with which the server encodes `key`, or has decoded it. */
   key_schema_id?: number;
   /**
    * A JSON value, or bytes such as a `Buffer`. `null` is a tombstone, which deletes its key from a compacted topic. A part that JSON cannot
-   * represent, such as `NaN`, an invalid date or a `Map`, is a `TypeError`.
+   * represent, such as `NaN`, an invalid date or a `Map`, is a `TypeError`. A `bigint` is written as a number.
    */
   value?: unknown;
   /** Text to store verbatim, such as a `rawValue`. An alternative to `value`. */
@@ -33,7 +33,12 @@ export interface NewEvent {
   due_at?: Date | string | null;
 }
 
-/** An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time. @stable */
+/**
+ * An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time.
+ * An integer beyond ±(2^53 - 1) is a `bigint`, so declare a 64-bit field as `number | bigint`.
+ *
+ * @stable
+ */
 export interface StoredEvent<T = unknown> extends NewEvent {
   /** An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key. */
   uid: string;
@@ -44,7 +49,7 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   value: T;
   /** Why a key or value that starts with a schema id was not decoded. */
   decode_error?: string;
-  /** The JSON text of `value` as stored or decoded, without rounded numbers. Undefined for tombstones and non-JSON values. Not enumerable. */
+  /** The JSON text of `value` as stored or decoded, with all its decimals. Undefined for tombstones and non-JSON values. Not enumerable. */
   readonly rawValue: string | undefined;
 }
 

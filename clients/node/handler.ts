@@ -27,7 +27,8 @@ export async function runHandler<E extends NewEvent>(handle: Handler<E>, event: 
 export function describe(thrown: unknown): string {
   try {
     const text = String(thrown);
-    return text === '[object Object]' ? String(JSON.stringify(thrown)) : text;
+    if (text !== '[object Object]') return text;
+    return String(JSON.stringify(thrown, (_, value) => (typeof value === 'bigint' ? String(value) : value)));
   } catch {
     return 'a value that cannot be converted to text';
   }

@@ -1,8 +1,39 @@
 /** The objects whose content `JSON.stringify` drops. */
 const OPAQUE_TYPES = new Set(['Map', 'Set', 'Promise', 'Blob', 'Error'].map((name) => `[object ${name}]`));
 
+/** Access to the source text of JSON, which TypeScript's `es2025` library does not declare. */
+const SOURCE_JSON = JSON as unknown as {
+  parse(text: string, reviver: (name: string, value: unknown, context: { source: string }) => unknown): unknown;
+  rawJSON(text: string): object;
+};
+
 /**
- * Encodes a value as JSON.
+ * Parses JSON. An integer beyond ±(2^53 - 1) becomes a `bigint`, unless it is written with a fraction or an exponent.
+ *
+ * @throws SyntaxError if the text is not JSON
+ */
+export function fromJson(text: string): ReturnType<JSON['parse']> {
+  const parsed: unknown = JSON.parse(text);
+  // A reviver makes parsing several times slower, so it is used only if a number may have been rounded.
+  if (!hasUnsafeNumber(parsed)) return parsed;
+  return SOURCE_JSON.parse(text, (_, value, { source }) => (isUnsafeNumber(value) && /^-?\d+$/.test(source) ? BigInt(source) : value));
+}
+
+function isUnsafeNumber(value: unknown): boolean {
+  return typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
+}
+
+function hasUnsafeNumber(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return isUnsafeNumber(value);
+  if (Array.isArray(value)) return value.some(hasUnsafeNumber);
+  for (const name in value) {
+    if (hasUnsafeNumber((value as Record<string, unknown>)[name])) return true;
+  }
+  return false;
+}
+
+/**
+ * Encodes a value as JSON, and a `bigint` as a number with all its digits.
  *
  * @throws TypeError for a part that would silently become something else, as `NaN` becomes `null`
  */
@@ -10,7 +41,7 @@ export function toJson(value: unknown): string {
   return JSON.stringify(value, function (this: Record<string, unknown>, name, encoded) {
     // A `Date` or `Buffer` has already been converted by its `toJSON`.
     checkEncodable(name, this[name], encoded);
-    return encoded;
+    return typeof encoded === 'bigint' ? SOURCE_JSON.rawJSON(String(encoded)) : encoded;
   });
 }
 

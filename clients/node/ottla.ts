@@ -134,7 +134,7 @@ export class Ottla {
 
   /**
    * Yields the events of all partitions as they arrive. Stores nothing on the server, and resumes at its position after any outage.
-   * With `key` and the order `newest`, it ends after the oldest event.
+   * With `key` and the order `newest`, it ends after the oldest event. With `until`, it ends after the events that exist.
    *
    * @throws OttlaError on a non-retriable error
    */

@@ -1,4 +1,4 @@
-// `JSON.parse` rounds large numbers, and exposes the source text only of primitive values. This module finds that of any value.
+// `JSON.parse` rounds long decimals, and exposes the source text only of primitive values. This module finds that of any value.
 
 /** Gives each event of a response the property `rawValue`. The response is scanned only if one of them is read. */
 export function addRawValues(events: object[], responseText: string): void {

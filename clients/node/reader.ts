@@ -1,5 +1,6 @@
 import { Deadline } from './deadline.js';
 import { extractId, type Key, keyField, type StreamEvent } from './events.js';
+import { toJson } from './json.js';
 import { type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
@@ -20,6 +21,13 @@ export interface ReadOptions {
 export interface StreamOptions extends ReadOptions {
   /** The `cursor` of an earlier event or page, after which to continue. */
   cursor?: string;
+  /**
+   * Ends the read after the events that exist: `latest`, or an ISO 8601 time. A time selects the events with earlier timestamps, even if
+   * they are out of order, and a time in `from` is then their inclusive lower bound. Pass both again with a `cursor`.
+   *
+   * @experimental
+   */
+  until?: string;
   /**
    * Reads only the events of this key, through an index. If the option is present, it must not be undefined, because the read would then
    * return the events of all keys.
@@ -48,7 +56,7 @@ export interface Page<T = unknown> {
   events: StreamEvent<T>[];
   /** The position after this page. It can be stored, and works on any node. */
   cursor: string;
-  /** Whether a read by filter or key ended early. More events may then match, even if this page is empty. */
+  /** Whether a read with `filter`, `key` or `until` ended early. More events may then match, even if this page is empty. */
   scan_limit_reached?: boolean;
   /** The number of events that were skipped because the filter could not evaluate them, for example for a missing field. */
   filter_errors?: number;
@@ -67,7 +75,9 @@ export async function read<T>(transport: Transport, topic: string, options: Page
   // A retry waits only for the rest of the time, so that it can end before the deadline.
   const remainingWaitMs = () => Math.max(0, Math.round(waitEndsAtMs - performance.now()));
   const attempt = (send: Send) => fetchPage<T>(transport, send, topic, { ...options, waitMs: remainingWaitMs() });
-  return transport.retry(attempt, transport.call(options, waitEndsAtMs));
+  const page = await transport.retry(attempt, transport.call(options, waitEndsAtMs));
+  warnOfDeleted(transport, page);
+  return page;
 }
 
 /** See `Ottla.stream`. */
@@ -93,17 +103,22 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
       if (signal?.aborted) return;
       yield event;
     }
+    if (!isBackwards && options.until != null && !page.scan_limit_reached) return;
   }
 }
 
 async function fetchPage<T>(transport: Transport, send: Send, topic: string, options: PageOptions): Promise<Page<T>> {
-  const { from, filter, raw, cursor, order, maxEvents, waitMs } = options;
+  const { from, until, filter, raw, cursor, order, maxEvents, waitMs } = options;
   const key = 'key' in options ? keyField(options.key!) : {};
-  const selection = { topic, partition: 'all', ...key, order, from, filter };
+  const selection = { topic, partition: 'all', ...key, order, from, until, filter };
   const query = { ...selection, raw, cursor, cursors: true, max_events: maxEvents, wait_ms: waitMs };
   const page = await send<Page<T>>({ method: 'GET', path: transport.path(['events'], query), expects: 'events', waitMs });
   page.events.forEach(extractId);
   return page;
+}
+
+function warnOfDeleted(transport: Transport, { skipped }: Pick<Page, 'skipped'>): void {
+  if (skipped) transport.warn(`Events were deleted before they were read: ${toJson(skipped)}`);
 }
 
 /** Warns about events that a reader has skipped unexpectedly. */
@@ -116,7 +131,7 @@ export class SkipLog {
   }
 
   report(page: Omit<Page, 'events'>): void {
-    if (page.skipped) this.#transport.warn(`Events were deleted before they were read: ${JSON.stringify(page.skipped)}`);
+    warnOfDeleted(this.#transport, page);
     if (page.filter_errors && !this.#hasReportedFilter) {
       this.#hasReportedFilter = true;
       this.#transport.warn('Skipping events that the filter cannot evaluate. Test for optional fields with has().');

@@ -289,6 +289,27 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual(fields, Array(2).fill(['/wD+', '/wD+']));
   });
 
+  await it('keeps large integers exact', async ({ ottla, name, stop }) => {
+    const value = { user: 1234567890123456789n, debts: [-9007199254740993n] };
+    await ottla.publish(name, { value });
+    await ottla.queues.create(name, { topics: [name] });
+
+    await ottla.work(name, (job) => stop.abort(job.value), { signal: stop.signal });
+
+    assert.deepEqual(stop.signal.reason, value);
+    assert.equal((await ottla.read(name)).events[0].rawValue, '{"user":1234567890123456789,"debts":[-9007199254740993]}');
+  });
+
+  await it('streams a time range whose timestamps are out of order', async ({ ottla, name }) => {
+    const nowMs = Date.now();
+    for (const value of [15, 9, 20, 10, 30, 19]) await ottla.publish(name, { key: 'k', value, timestamp: nowMs + value });
+    const [from, until] = [10, 20].map((ms) => new Date(nowMs + ms).toISOString());
+
+    const events = await Array.fromAsync(ottla.stream(name, { from, until, maxEvents: 1 }));
+
+    assert.deepEqual(events.map((event) => event.value), [15, 10, 19]);
+  });
+
   await it('preserves the text of values', async ({ ottla, name, stop }) => {
     const texts = ['1970670598291982291', '{"value": [ 1.10, {"events":[]} ]}', '"\\\\"', '"\\",]}:🫖"', '[]', '"null"'];
     for (const value_text of [...texts, '{', undefined]) await ottla.publish(name, { key: 'value', value_text, headers: { value: '"' } });

@@ -39,7 +39,8 @@ async function startStub(t, respond, options) {
     if (body === undefined) return;
     const { pathname: path, searchParams: query } = new URL(incoming.url, 'http://stub');
     const { method, url, headers } = incoming;
-    const request = { method, url, path, query, headers, body: body && JSON.parse(body), bytes: body.length, atMs: performance.now() };
+    const content = { text: body, body: body && JSON.parse(body), bytes: body.length };
+    const request = { method, url, path, query, headers, ...content, atMs: performance.now() };
     const reply = await respond(request, requests.push(request) - 1);
     response.writeHead(reply.status, reply.headers).end(reply.body);
   });
@@ -733,6 +734,64 @@ it('a unit test can construct an event and a job', async () => {
   assert.deepEqual([job.delivery, job.leaseLost.aborted, job.acceptedWith], [3, false, [{ topic: 'results', value: 2 }]]);
   await assert.rejects(job.acceptWith([]), /already been accepted/);
   await assert.rejects(testing.createJob({ leaseLost: AbortSignal.abort() }).acceptWith([]), { code: 'lease_lost' });
+});
+
+describe('large integers', () => {
+  const ids = [1234567890123456789n, -9007199254740992n, { deep: 9007199254740993n }];
+  const exact = { ids, safe: 9007199254740991, text: '9007199254740993' };
+  const idsText = '[1234567890123456789,-9007199254740992,{"deep":9007199254740993}]';
+  const exactText = `{"ids":${idsText},"safe":9007199254740991,"text":"9007199254740993"}`;
+  const reply = (body) => ({ status: 200, headers: { 'Content-Type': 'application/json' }, body });
+
+  it('only an unsafe integer is read as a BigInt', async (t) => {
+    const others = '[1e21,1234567890123456789.5,0.12345678901234567,-0]';
+    const events = `[{"uid":"a","key":18446744073709551615,"value":${exactText}},{"uid":"b","value":${others}}]`;
+    const { ottla } = await startStub(t, () => reply(`{"cursor":"c","events":${events}}`));
+
+    for (const page of [await ottla.read('t'), await ottla.request('GET', '/events')]) {
+      assert.deepEqual(page.events.map((event) => event.value), [exact, JSON.parse(others)]);
+      assert.equal(page.events[0].key, 18446744073709551615n);
+    }
+  });
+
+  it('a BigInt is written as a number', async (t) => {
+    const { ottla, requests } = await startStub(t, () => problem(400, 'invalid_request', false));
+    const calls = [
+      () => ottla.publish('t', { value: exact }),
+      () => ottla.producer('t').send({ value: exact }),
+      () => ottla.transaction([{ topic: 't', value: exact }]),
+      () => ottla.schedules.create('s', { topic: 't', cron: '* * * * *', value: exact }),
+      () => ottla.request('POST', '/events', { value: exact }),
+    ];
+
+    for (const call of calls) await assert.rejects(call(), { code: 'invalid_request' });
+
+    assert.deepEqual(requests.map(({ text }) => text.includes(`"value":${exactText}`)), calls.map(() => true));
+    assert.equal(testing.createJob({ value: exact }).rawValue, exactText);
+  });
+});
+
+describe('time ranges and deleted events', () => {
+  it('a stream with until ends with the first page that has not ended early', async (t) => {
+    const pages = [{ scan_limit_reached: true }, { events: [{ value: 1 }], scan_limit_reached: true }, { events: [{ value: 2 }] }];
+    const respond = (_, n) => (pages[n] ? json({ events: [], cursor: `c${n}`, ...pages[n] }) : problem(400, 'past_end', false));
+    const { ottla, requests } = await startStub(t, respond);
+
+    const events = await Array.fromAsync(ottla.stream('t', { from: '2026-01-01', until: '2026-02-01' }));
+
+    assert.deepEqual(events.map((event) => event.value), [1, 2]);
+    assert.deepEqual(requests.map(({ query }) => `${query.get('from')} ${query.get('until')}`), pages.map(() => '2026-01-01 2026-02-01'));
+  });
+
+  it('a page and a stream warn of deleted events', async (t) => {
+    const skipped = [{ topic: 't', partition: 0, from: 1, to: 6 }];
+    const { ottla, warnings } = await startStub(t, () => json({ events: [{ value: 6 }], cursor: 'c', skipped }));
+
+    assert.deepEqual((await ottla.read('t')).skipped, skipped);
+    await ottla.stream('t').next();
+
+    assert.deepEqual(warnings, Array(2).fill(`ottla: Events were deleted before they were read: ${JSON.stringify(skipped)}`));
+  });
 });
 
 describe('keys', () => {

@@ -67,6 +67,37 @@ class StubTest(unittest.TestCase):
         self.assertEqual({name: getattr(caught.exception, name) for name in expected}, expected)
 
 
+class RangeTest(StubTest):
+    def reply_with_pages(self, *pages):
+        self.server.reply_with(*({"cluster": "main", "events": [], "cursor": "c"} | page for page in pages), problem(400, "past_end"))
+
+    def test_stream_with_until_ends_with_the_first_page_that_has_not_ended_early(self):
+        async def collect():
+            return [each async for each in AsyncOttla(self.server.url).stream("t", start="2026-01-01", until="2026-02-01")]
+
+        for stream in lambda: self.ottla.stream("t", start="2026-01-01", until="2026-02-01"), lambda: asyncio.run(collect()):
+            early = {"scan_limit_reached": True}
+            self.reply_with_pages(early, early | {"events": [event(0, value=1)]}, {"events": [event(1, value=2)]})
+            self.assertEqual([each.value for each in stream()], [1, 2])
+        self.assertEqual(len(self.server.requests_to("from=2026-01-01&until=2026-02-01")), 6)
+
+    def test_pages_and_streams_warn_of_deleted_events(self):
+        async def read_and_stream():
+            ottla = AsyncOttla(self.server.url)
+            await ottla.read("t")
+            async for _ in ottla.stream("t"):
+                break
+
+        self.reply_with_pages(*({"events": [event(6, value=6)], "skipped": [{"from": n, "to": 6}]} for n in range(4)))
+
+        self.ottla.read("t")
+        next(self.ottla.stream("t"))
+        asyncio.run(read_and_stream())
+
+        self.log.until("'from': 3")
+        self.assertEqual(len(self.log.containing("were deleted before they were read")), 4)
+
+
 class KeyTest(StubTest):
     def test_backward_stream_continues_past_empty_pages_that_are_not_the_end(self):
         pages = [{"scan_limit_reached": True}, {"skipped": [{"partition": 0}]}, {"events": [event(0, value=1)]}, {}]

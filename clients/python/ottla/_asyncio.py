@@ -148,12 +148,13 @@ class AsyncOttla:
         key: object = ALL_KEYS,
         order: Literal["oldest", "newest"] = "oldest",
         start: str | None = None,
+        until: str | None = None,
         filter: str | None = None,
         raw: bool = False,
         cursor: str | None = None,
     ) -> AsyncGenerator[Event, None]:
         """See `Ottla.stream`. To stop, leave the loop or cancel its task."""
-        reader = TopicReader(self._transport, topic, start, filter, raw, key, order)
+        reader = TopicReader(self._transport, topic, start, until, filter, raw, key, order)
         while page := await run_async(reader.poll(cursor)):
             cursor = page.cursor
             for event in page.events:
@@ -166,6 +167,7 @@ class AsyncOttla:
         key: object = ALL_KEYS,
         order: Literal["oldest", "newest"] = "oldest",
         start: str | None = None,
+        until: str | None = None,
         filter: str | None = None,
         raw: bool = False,
         cursor: str | None = None,
@@ -173,7 +175,7 @@ class AsyncOttla:
         wait: float = 0,
     ) -> Page:
         """See `Ottla.read`."""
-        return await TopicReader(self._transport, topic, start, filter, raw, key, order).read(cursor, wait, max_events)
+        return await TopicReader(self._transport, topic, start, until, filter, raw, key, order).read(cursor, wait, max_events)
 
     async def apply(self, yaml: str, *, dry_run: bool = False, force: bool = False) -> ManifestChanges:
         """See `Ottla.apply`."""

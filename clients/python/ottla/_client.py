@@ -248,6 +248,7 @@ class Ottla:
         key: object = ALL_KEYS,  # Stability: experimental.
         order: Literal["oldest", "newest"] = "oldest",  # Stability: experimental.
         start: str | None = None,
+        until: str | None = None,  # Stability: experimental.
         filter: str | None = None,
         raw: bool = False,
         cursor: str | None = None,
@@ -256,13 +257,13 @@ class Ottla:
         """Yields the events of all partitions as they arrive, until `stop` is set. See `read` for the other arguments.
 
         Stores nothing on the server, and resumes at its position after any outage. Each event has the `cursor` after it. With the order
-        `newest`, the stream ends after the oldest event.
+        `newest`, the stream ends after the oldest event. With `until`, it ends after the events that exist.
 
         Raises:
             OttlaError: On a non-retriable error.
         """
         stop = stop or threading.Event()
-        reader = TopicReader(self._transport, topic, start, filter, raw, key, order)
+        reader = TopicReader(self._transport, topic, start, until, filter, raw, key, order)
         while not stop.is_set() and (page := run_blocking(until_stopped(reader.poll(cursor), stop.is_set))):
             cursor = page.cursor
             for event in page.events:
@@ -277,6 +278,7 @@ class Ottla:
         key: object = ALL_KEYS,  # Stability: experimental.
         order: Literal["oldest", "newest"] = "oldest",  # Stability: experimental.
         start: str | None = None,
+        until: str | None = None,  # Stability: experimental.
         filter: str | None = None,
         raw: bool = False,
         cursor: str | None = None,
@@ -291,6 +293,9 @@ class Ottla:
             order: With `key`, which events come first (experimental). `newest` reads backwards, and never waits.
             start: The start position if there is no cursor: `earliest`, `latest`, or an ISO 8601 time. By default, no event is
                 left out.
+            until: Ends the read after the events that exist (experimental): `latest`, or an ISO 8601 time. A time selects the events with
+                earlier timestamps, even if they are out of order, and a time in `start` is then their inclusive lower bound. Pass both
+                again with a `cursor`.
             filter: A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md.
             raw: Whether values with a schema id are returned as the stored bytes, instead of as JSON.
             cursor: The `cursor` of an earlier page or event, after which to continue.
@@ -299,7 +304,7 @@ class Ottla:
         Raises:
             OttlaError: On a non-retriable error, or at the client's timeout.
         """
-        return run_blocking(TopicReader(self._transport, topic, start, filter, raw, key, order).read(cursor, wait, max_events))
+        return run_blocking(TopicReader(self._transport, topic, start, until, filter, raw, key, order).read(cursor, wait, max_events))
 
     def apply(self, yaml: str, *, dry_run: bool = False, force: bool = False) -> ManifestChanges:
         """Creates or updates the resources in the text of a manifest, like `ottla apply`. Requires the operator role.

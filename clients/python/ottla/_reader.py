@@ -25,7 +25,7 @@ class Page:
     events: list[Event]
     #: The position after this page. It can be stored, and works on any node.
     cursor: str
-    #: Whether a read by filter or key ended early. More events may then match, even if this page is empty.
+    #: Whether a read with `filter`, `key` or `until` ended early. More events may then match, even if this page is empty.
     scan_limit_reached: bool
     #: The number of events that were skipped because the filter could not evaluate them, for example for a missing field.
     filter_errors: int
@@ -52,6 +52,11 @@ def parse_page(page: Any) -> Page:
     )
 
 
+def _warn_of_deleted(page: Page) -> None:
+    if page.skipped:
+        warn("Events were deleted before they were read: %s", page.skipped)
+
+
 class SkipLog:
     """Warns about events that a reader has skipped unexpectedly. Not thread-safe."""
 
@@ -59,8 +64,7 @@ class SkipLog:
         self._has_reported_filter = False
 
     def report(self, page: Page) -> None:
-        if page.skipped:
-            warn("Events were deleted before they were read: %s", page.skipped)
+        _warn_of_deleted(page)
         if page.filter_errors and not self._has_reported_filter:
             self._has_reported_filter = True
             warn("Skipping events that the filter cannot evaluate. Test for optional fields with has().")
@@ -69,13 +73,18 @@ class SkipLog:
 class TopicReader:
     """Reads all partitions of a topic, or one key. Owned by one call."""
 
-    def __init__(self, transport: Transport, topic: str, start: str | None, filter: str | None, raw: bool, key: object, order: str) -> None:
+    def __init__(
+        self, transport: Transport, topic: str, start: str | None, until: str | None, filter: str | None, raw: bool, key: object, order: str
+    ) -> None:
         self._transport = transport
         self._is_backwards = order == "newest"
+        self._is_bounded = until is not None
+        self._has_ended = False
         self._query: dict[str, object] = {
             "topic": topic,
             "partition": "all",
             "from": start,
+            "until": until,
             "filter": filter,
             "raw": "true" if raw else None,
             "cursors": "true",
@@ -89,12 +98,19 @@ class TopicReader:
         if wait > _MAX_WAIT_SECONDS:
             raise ValueError(f"wait must be at most {_MAX_WAIT_SECONDS} seconds.")
         request = page_request(self._transport, wait, **self._query, cursor=cursor, max_events=max_events)
-        return parse_page(await self._transport.call(request))
+        page = parse_page(await self._transport.call(request))
+        _warn_of_deleted(page)
+        return page
 
     async def poll(self, cursor: str | None) -> Page | None:
-        """Returns the next page of a stream, or None at the end of a backward one. Retries indefinitely. Runs on the I/O loop."""
+        """Returns the next page of a stream, or None once a backward or bounded one ends. Retries indefinitely. Runs on the I/O loop."""
+        if self._has_ended:
+            return None
         request = page_request(self._transport, 0 if self._is_backwards else _STREAM_WAIT_SECONDS, **self._query, cursor=cursor)
         page = parse_page(await Call(self._transport).send_with_retries(request))
         self._skips.report(page)
-        is_at_end = not (page.events or page.scan_limit_reached or page.skipped)
-        return None if self._is_backwards and is_at_end else page
+        if self._is_backwards:
+            self._has_ended = not (page.events or page.scan_limit_reached or page.skipped)
+        else:
+            self._has_ended = self._is_bounded and not page.scan_limit_reached
+        return page
