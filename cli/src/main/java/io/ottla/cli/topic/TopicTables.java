@@ -70,8 +70,18 @@ final class TopicTables {
     return table;
   }
 
-  private static long countEvents(TopicDescription topic) {
-    return topic.partitionDetails().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum();
+  /** Returns null if the offsets of a partition are unknown. */
+  private static @Nullable Long countEvents(TopicDescription topic) {
+    return topic.partitionDetails().stream().allMatch(TopicTables::hasOffsets)
+        ? topic.partitionDetails().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum()
+        : null;
+  }
+
+  /** The server reports zeros for a partition of which it has reached no replica. */
+  private static boolean hasOffsets(PartitionDescription partition) {
+    return partition.leader() != null
+        || !partition.replicaDetails().isEmpty()
+        || partition.endOffset() > 0;
   }
 
   /** Prints a topic, and why it exceeds its size limit if it does. */
@@ -138,8 +148,8 @@ final class TopicTables {
         partition.partition(),
         partition.leader(),
         partition.replicas().stream().map(String::valueOf).collect(Collectors.joining(",")),
-        partition.startOffset(),
-        partition.endOffset(),
+        hasOffsets(partition) ? partition.startOffset() : null,
+        hasOffsets(partition) ? partition.endOffset() : null,
         largest(partition, Replica::sizeBytes),
         largest(partition, Replica::remoteBytes)
       };

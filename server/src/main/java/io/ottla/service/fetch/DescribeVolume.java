@@ -111,9 +111,14 @@ public final class DescribeVolume {
     try {
       return source.reader.firstTimestampMs(topic.id(), source.partition, 0);
     } catch (IOException e) {
-      // The replica is shutting down, so counting will fail and be retried.
-      return OptionalLong.empty();
+      throw toError(e, topic, source).exception();
     }
+  }
+
+  private static ServiceError toError(IOException failure, Topic topic, PartitionSource source) {
+    return failure instanceof LeaderCallException call
+        ? call.error()
+        : noLeader(topic, source.partition);
   }
 
   /** The time range {@code [sinceMs, untilMs)}, divided into buckets. */
@@ -143,10 +148,8 @@ public final class DescribeVolume {
         histogram =
             source.reader.histogram(
                 topic.id(), source.partition, boundaries, MAX_LOOKUPS / sources.size());
-      } catch (LeaderCallException e) {
-        throw e.error().exception();
       } catch (IOException e) {
-        histogram = Optional.empty();
+        throw toError(e, topic, source).exception();
       }
       if (histogram.isEmpty()) {
         throw noLeader(topic, source.partition).exception();

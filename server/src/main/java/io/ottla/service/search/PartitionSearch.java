@@ -123,7 +123,8 @@ final class PartitionSearch {
    * Returns the maximum timestamp of the last non-empty segment that starts before the given
    * offset, or {@code Long.MIN_VALUE} if there is none.
    */
-  private static long segmentMaxTimestampMs(SearchChunk.PartitionSource source, long nextOffset) {
+  private static long segmentMaxTimestampMs(SearchChunk.PartitionSource source, long nextOffset)
+      throws IOException {
     long maxTimestampMs = Long.MIN_VALUE;
     for (SegmentSummary segment :
         source

@@ -102,7 +102,7 @@ record SearchChunk(
    * reaches {@code nextOffset}.
    */
   private static CorruptOffsetRange corruptRangeAt(
-      PartitionSource source, long offset, long nextOffset) {
+      PartitionSource source, long offset, long nextOffset) throws IOException {
     return source
         .reader
         .corruptRangeAt(source.topicId, source.partition, offset)

@@ -90,7 +90,7 @@ public interface PartitionReader {
 
   /**
    * Returns the partition's segments, with the active segment last, or an empty list if the
-   * partition is unknown.
+   * partition is unknown. A remote reader throws {@code ServiceException} if its call fails.
    */
   List<SegmentSummary> segments(UUID topicId, int partition);
 
@@ -99,7 +99,7 @@ public interface PartitionReader {
    * [firstOffset, lastOffset]}. A partition may have very many offloaded segments.
    */
   default List<SegmentSummary> segmentsInRange(
-      UUID topicId, int partition, long firstOffset, long lastOffset) {
+      UUID topicId, int partition, long firstOffset, long lastOffset) throws IOException {
     return segments(topicId, partition);
   }
 
@@ -107,7 +107,8 @@ public interface PartitionReader {
    * Returns the narrowest known corrupt range that contains the offset, if any. A read that fails
    * on corruption records such a range.
    */
-  Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset);
+  Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset)
+      throws IOException;
 
   /**
    * Returns the partition's offsets, which do not depend on the isolation level, or empty if the

@@ -15,6 +15,8 @@ import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.node.membership.PeerServices;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.security.authorization.Owner;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -25,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
@@ -97,6 +100,17 @@ class FailedNodeCallsTest {
   }
 
   @Test
+  void readOfAllPartitionsIsNotSilentlyEmpty() {
+    assertReportsCause("/events?topic=t&partition=all");
+    assertReportsCause("/events?topic=t&partition=all&until=latest");
+  }
+
+  @Test
+  void nameOfAQueueIsNotAcceptedUnchecked() {
+    assertRejectedWithCause(() -> Queues.validateNewQueue(cluster(), "billing"));
+  }
+
+  @Test
   void listOfTransactionsIsNotSilentlyIncomplete() {
     assertReportsCause("/transaction");
   }
@@ -152,7 +166,7 @@ class FailedNodeCallsTest {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE - 1)
+  @Order(Integer.MAX_VALUE - 2)
   void failedMetadataBarrierIsNotReportedAsAMissingLeader() {
     var group = ClusterLayout.groups(cluster().identity()).getFirst();
     // The controller lists dead letters, and makes no call if it has the metadata leader.
@@ -180,11 +194,25 @@ class FailedNodeCallsTest {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE)
+  @Order(Integer.MAX_VALUE - 1)
   void unreachableNodeIsLoggedEvenIfItIsNotAJoinAddress() throws IOException {
     APPENDER.list.clear();
     nodes.stop(4);
     eventually(() -> assertThat(warnings()).anyMatch(line -> line.contains("node is unreachable")));
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void descriptionNamesNoLeaderWhoseOffsetsItLacks() throws IOException {
+    PeerServices.disconnect(nodes.nodes(2));
+    PeerServices.disconnect(nodes.nodes(3));
+    var topics = nodes.services(1).describeTopics(Permissions.ALL);
+
+    assertThat(topics.describe(Optional.empty(), "t").partitions())
+        .filteredOn(partition -> partition.leader().isPresent())
+        .allMatch(partition ->
+            partition.replicaDetails().stream()
+                .anyMatch(replica -> replica.broker() == partition.leader().getAsInt()));
   }
 
   private static void assertReportsCause(String path) {

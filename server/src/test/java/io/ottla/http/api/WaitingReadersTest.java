@@ -125,7 +125,7 @@ class WaitingReadersTest {
       assertThat(fetch.get()).isInstanceOf(FetchedPartition.Unavailable.class);
     }
     assertThat(poll.get().status()).isEqualTo(503);
-    assertThat(topicPoll.get().ok(200).required("events")).isEmpty();
+    topicPoll.get().problem(503, "no_leader");
   }
 
   private Cluster cluster(int node) {

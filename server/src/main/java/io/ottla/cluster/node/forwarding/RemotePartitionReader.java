@@ -8,6 +8,7 @@ import io.ottla.cluster.api.LeaderQuery.FirstTimestamp;
 import io.ottla.cluster.api.LeaderQuery.Histogram;
 import io.ottla.cluster.api.LeaderQuery.LatestTimestamp;
 import io.ottla.cluster.api.LeaderQuery.ListSegments;
+import io.ottla.cluster.api.LeaderQuery.ListSegmentsInRange;
 import io.ottla.cluster.api.LeaderQuery.OffsetForTimestamp;
 import io.ottla.cluster.api.LeaderQuery.SizeFrom;
 import io.ottla.cluster.api.ServingCluster;
@@ -316,30 +317,22 @@ final class RemotePartitionReader implements PartitionReader {
   public List<SegmentSummary> segments(UUID topicId, int partition) {
     try {
       return query(new ListSegments(new PartitionId(topicId, partition)));
-    } catch (IOException e) {
-      return List.of();
+    } catch (LeaderCallException e) {
+      throw e.error().exception();
     }
   }
 
   @Override
   public List<SegmentSummary> segmentsInRange(
-      UUID topicId, int partition, long firstOffset, long lastOffset) {
-    try {
-      return query(
-          new LeaderQuery.ListSegmentsInRange(
-              new PartitionId(topicId, partition), firstOffset, lastOffset));
-    } catch (IOException e) {
-      return List.of();
-    }
+      UUID topicId, int partition, long firstOffset, long lastOffset) throws IOException {
+    return query(
+        new ListSegmentsInRange(new PartitionId(topicId, partition), firstOffset, lastOffset));
   }
 
   @Override
-  public Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset) {
-    try {
-      return query(new CorruptRangeAt(new PartitionId(topicId, partition), offset));
-    } catch (IOException e) {
-      return Optional.empty();
-    }
+  public Optional<CorruptOffsets> corruptRangeAt(UUID topicId, int partition, long offset)
+      throws IOException {
+    return query(new CorruptRangeAt(new PartitionId(topicId, partition), offset));
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
@@ -61,6 +62,9 @@ final class PollFetcher {
   private final Map<TopicPartition, List<RecordRun>> runs = new LinkedHashMap<>();
   private final Map<TopicPartition, RemovedOffsets> skipped = new LinkedHashMap<>();
   private Optional<ServiceError> readError = Optional.empty();
+
+  /** Why the latest pass could not read a partition that has a leader. */
+  private Optional<ServiceError> callError = Optional.empty();
 
   /**
    * Leadership must have been confirmed at or after this time. A stream reuses its initial
@@ -158,6 +162,7 @@ final class PollFetcher {
   /** Must precede a pass over the partitions. */
   void beginPass() {
     collector.clearError();
+    callError = Optional.empty();
     startConfirmations();
   }
 
@@ -298,12 +303,26 @@ final class PollFetcher {
       readError = Optional.of(TieredTopics.toError(e));
       return false;
     } catch (LeaderCallException e) {
+      callError = Optional.of(e.error());
       if (e.error().code() == ErrorCode.BUCKET_UNAVAILABLE) {
-        readError = Optional.of(e.error());
+        readError = callError;
       }
       return false;
     } catch (IOException e) {
+      callError = Optional.of(CoordinatorErrors.unreadable(cluster, partition));
       return false; // the broker is shutting down; retry on the next leader
+    }
+  }
+
+  /** Fails a response that is empty although one of these partitions could not be read. */
+  void failIfUnread(List<TopicPartition> partitions) {
+    if (!hasResult()) {
+      readError =
+          callError.or(() ->
+              partitions.stream()
+                  .filter(partition -> leader(partition).isEmpty())
+                  .findFirst()
+                  .map(partition -> CoordinatorErrors.unreadable(cluster, partition)));
     }
   }
 

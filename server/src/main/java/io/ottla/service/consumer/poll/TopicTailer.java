@@ -118,6 +118,10 @@ public final class TopicTailer implements AutoCloseable {
    * leader does not fail the read, and keeps its position, unless the read is by key.
    */
   public TopicEvents next(Duration maxWait) throws InterruptedException {
+    return deliver(awaitRecords(maxWait));
+  }
+
+  private List<PartitionRecords> awaitRecords(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
     while (true) {
       resolver.checkDeleted(cluster, source.topic());
@@ -127,7 +131,7 @@ public final class TopicTailer implements AutoCloseable {
       List<PartitionRecords> records = fetch();
       long remainingNanos = maxWait.toNanos() - (System.nanoTime() - startNanos);
       if (fetcher.hasResult() || isComplete() || cancelled || remainingNanos <= 0) {
-        return deliver(records);
+        return records;
       }
       waiter.await(
           prepareWakeup() ? remainingNanos : Math.min(remainingNanos, RETRY_BACKOFF_NANOS));
@@ -135,21 +139,26 @@ public final class TopicTailer implements AutoCloseable {
   }
 
   /**
-   * Like {@link #next}, for the only read of a poll. A long poll reads before it registers for
-   * wakeups, because a registration makes this node request change notices from remote leaders.
+   * Like {@link #next}, for the only read of a poll. An empty page means that the topic has no more
+   * events, so it fails instead if a partition is unavailable.
+   *
+   * <p>A long poll reads before it registers for wakeups, because a registration makes this node
+   * request change notices from remote leaders.
    */
   TopicEvents poll() throws InterruptedException {
-    if (!cluster.isMultiNode()
-        || keyFetcher != null
-        || !endOffsets.isEmpty()
-        || limits.maxWait().isZero()
-        || fetcher.positions().size() < source.topic().partitions()) {
-      return next(limits.maxWait());
-    }
     long startNanos = System.nanoTime();
-    return fetcher.fetchPaced(limits)
-        ? deliver(fetchedRecords())
-        : next(limits.maxWait().minusNanos(System.nanoTime() - startNanos));
+    if (cluster.isMultiNode()
+        && keyFetcher == null
+        && endOffsets.isEmpty()
+        && !limits.maxWait().isZero()
+        && fetcher.positions().size() >= source.topic().partitions()
+        && fetcher.fetchPaced(limits)) {
+      return deliver(fetchedRecords());
+    }
+    List<PartitionRecords> records =
+        awaitRecords(limits.maxWait().minusNanos(System.nanoTime() - startNanos));
+    fetcher.failIfUnread(partitions);
+    return deliver(records);
   }
 
   /** Blocks for the retry backoff, or until the next wakeup. */
