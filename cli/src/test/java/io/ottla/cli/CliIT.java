@@ -183,7 +183,7 @@ class CliIT {
         runSuccessfully("offset", "reset", "-g", "g", "-t", "shared", "--to", "earliest");
     Result unchanged = runSuccessfully("offset", "show", "-g", "g", "-t", "shared");
     runSuccessfully(
-        "offset", "reset", "-g", "g", "-t", "shared", "--to-offset", "0:45", "--execute");
+        "offset", "reset", "-g", "g", "-t", "shared", "--to-offset", "0:45", "--execute", "--yes");
     Result fourth = runSuccessfully("consume", "shared", "-g", "g");
 
     assertThat(first.lines()).isEqualTo(numbers.subList(0, 20));
@@ -313,7 +313,7 @@ class CliIT {
     runSuccessfully("broker", "stop", "c3", "2", "--mode", "crash");
     Result stopped = runSuccessfully("cluster", "describe", "c3");
     runSuccessfully("broker", "start", "c3", "2");
-    runSuccessfully("topic", "delete", "t1", "--cluster", "c3");
+    runSuccessfully("topic", "delete", "--yes", "t1", "--cluster", "c3");
     Result describeDeleted = cli.run("topic", "describe", "t1", "--cluster", "c3");
     // The Raft groups whose leader was on the crashed broker need time to elect a new one.
     Result status = await().until(() -> cli.run("status"), result -> result.exitCode() == 0);

@@ -70,7 +70,7 @@ class ClusterCommandsTest {
   void deleteSelectsAnOfflineClusterByItsLogDirectory() {
     shell.server.stub("DELETE /cluster?log_directory=c1", 204, "");
 
-    Result result = shell.run("cluster", "delete", "--log-directory=c1");
+    Result result = shell.run("cluster", "delete", "--yes", "--log-directory=c1");
 
     assertThat(result).isEqualTo(new Result(0, "", "deleted the offline cluster in c1\n"));
     assertThat(shell.run("cluster", "delete", "c1", "--log-directory=c1").exitCode()).isEqualTo(2);
@@ -157,7 +157,7 @@ class ClusterCommandsTest {
   void deletePrintsConfirmationOnlyToStderr() {
     shell.server.stub("DELETE /cluster/c1", 204, "");
 
-    Result result = shell.run("cluster", "delete", "c1");
+    Result result = shell.run("cluster", "delete", "--yes", "c1");
 
     assertThat(result).isEqualTo(new Result(0, "", "deleted cluster c1\n"));
   }
@@ -167,8 +167,8 @@ class ClusterCommandsTest {
     shell.server.stub("POST /cluster/c1/brokers/2/stop", 200, "{\"id\":2,\"state\":\"stopped\"}");
     shell.server.stub("POST /cluster/c1/brokers/2/start", 200, "{\"id\":2,\"state\":\"running\"}");
 
-    Result clean = shell.run("broker", "stop", "c1", "2");
-    Result crashed = shell.run("broker", "stop", "c1", "2", "--mode", "crash", "--json");
+    Result clean = shell.run("broker", "stop", "c1", "2", "--yes");
+    Result crashed = shell.run("broker", "stop", "c1", "2", "--yes", "--mode", "crash", "--json");
     Result started = shell.run("broker", "start", "c1", "2");
 
     assertThat(clean.out()).isEqualTo("BROKER  STATE\n     2  stopped\n");

@@ -3,10 +3,14 @@ package io.ottla.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.Shell.Result;
+import io.ottla.testkit.FakeServer;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfirmationPromptTest {
   private static final String[][] DELETE_COMMANDS = {
@@ -15,6 +19,12 @@ class ConfirmationPromptTest {
     {"cluster", "delete", "c"},
     {"group", "delete", "g"}
   };
+
+  private static final String LOSSY_PLAN =
+      """
+      {"changes":[{"action":"update","kind":"topic","name":"t",\
+      "fields":[{"name":"retention_hours","data_loss":true}]}],"unchanged":0}\
+      """;
 
   @AutoClose private Shell shell;
 
@@ -44,14 +54,92 @@ class ConfirmationPromptTest {
   }
 
   @Test
-  void skipsPromptWhenNonInteractiveOrWithYesOption() {
-    for (String[] command : DELETE_COMMANDS) {
-      assertThat(shell.runWithInput("1", "", command).err()).doesNotContain("?");
-      assertThat(shell.runWithInput("12", "", command).exitCode()).isZero();
-    }
+  void skipsPromptWithYesOption() {
+    assertThat(shell.run("topic", "delete", "t", "--yes").exitCode()).isZero();
     assertThat(shell.runWithInput("012", "", "topic", "delete", "t", "--yes").exitCode()).isZero();
     assertThat(shell.runWithInput("012", "", "topic", "delete", "t", "-y").err())
         .doesNotContain("?");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "cluster delete c",
+        "topic delete t --force",
+        "topic delete-events t --all",
+        "topic erase t k",
+        "topic alter liked --retention 1h",
+        "topic alter liked --retention-size 1GiB",
+        "topic alter liked --cleanup-policy compact",
+        "topic alter liked --config retention.ms=1",
+        "group delete g",
+        "group skip g -t t --partition 0 --offset 0",
+        "offset delete -g g -t t",
+        "offset reset -g g -t liked --to latest --execute",
+        "transaction abort id",
+        "transaction delete-id id",
+        "producer delete anonymous",
+        "queue delete q",
+        "queue alter q --topics t --force",
+        "queue clear-key q k",
+        "job cancel q id",
+        "job discard q id",
+        "schedule delete s",
+        "webhook delete w",
+        "webhook alter w --topics t --force",
+        "incoming-webhook delete w",
+        "schema delete s --all --cluster c",
+        "apply - --force",
+        "node replace 2",
+        "node recover-quorum --execute",
+        "node recover-cells --execute",
+        "token revoke t",
+        "backup now --accept-loss --cluster c",
+        "backup retire c holder",
+        "backup delete c",
+        "restore c --rewind --at 10m"
+      })
+  void withoutTerminalOnlyYesOptionIsConsent(String command) {
+    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC);
+    shell.server.stub("GET /offset?group=g&topic=liked", 200, "{\"group\":\"g\",\"offsets\":[]}");
+    shell.server.stub("GET /backup", 200, "{\"bucket\":\"b\",\"clusters\":[]}");
+    shell.server.stub("POST /manifest", 200, LOSSY_PLAN);
+
+    for (String terminals : List.of("", "12", "01")) {
+      Result refused = shell.runWithInput(terminals, "y\n", command.split(" "));
+      assertThat(refused.err()).contains("add --yes");
+      assertThat(refused.exitCode()).isEqualTo(2);
+    }
+    assertThat(changes()).isEmpty();
+
+    shell.run((command + " --yes").split(" "));
+    assertThat(changes()).isNotEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "topic alter liked --retention 30d --retention-size unlimited",
+        "topic alter liked --retention 1h --cleanup-policy none",
+        "topic alter liked --config delete.retention.ms=1",
+        "queue alter q --topics t",
+        "apply - --force"
+      })
+  void changeThatLosesNothingNeedsNoConsent(String command) {
+    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC);
+    shell.server.stub("POST /manifest", 200, LOSSY_PLAN.replace("true", "false"));
+
+    shell.run(command.split(" "));
+
+    assertThat(changes()).hasSize(1);
+  }
+
+  private List<String> changes() {
+    return shell.server.received().stream()
+        .filter(request -> !request.body().contains("dry_run"))
+        .map(FakeServer.RecordedRequest::request)
+        .filter(line -> !line.startsWith("GET "))
+        .toList();
   }
 
   @Test
@@ -80,6 +168,6 @@ class ConfirmationPromptTest {
     assertThat(keepsQuorum.err()).isEmpty();
     assertThat(losesQuorum.exitCode()).isEqualTo(1);
     assertThat(losesQuorum.err()).contains("1 partitions of cluster c lose their majority");
-    assertThat(nonInteractive.exitCode()).isZero();
+    assertThat(nonInteractive.exitCode()).isEqualTo(2);
   }
 }

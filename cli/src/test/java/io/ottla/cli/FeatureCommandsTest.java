@@ -33,7 +33,7 @@ class FeatureCommandsTest {
     shell.server.stub(
         "POST /feature/upgrade", 200, "{\"level\":2,\"available_level\":2,\"nodes\":[]}");
 
-    assertThat(shell.run("feature", "upgrade").out()).contains("feature level 2");
+    assertThat(shell.run("feature", "upgrade", "--yes").out()).contains("feature level 2");
     assertThat(shell.server.received().getLast().body()).isEqualTo("{\"level\":2}");
   }
 }

@@ -75,7 +75,7 @@ class GatewayTest {
     boolean isFromGateway = row.retried() && row.code().equals("bad_response");
     int otherExitCode = row.code().equals("topic_not_found") ? ExitCode.NOT_FOUND : ExitCode.FAILED;
 
-    Result result = shell.run("topic", "delete", "liked");
+    Result result = shell.run("topic", "delete", "--yes", "liked");
 
     assertThat(result.err()).endsWith("(" + row.code() + ")\n");
     assertThat(result.exitCode()).isEqualTo(isFromGateway ? ExitCode.UNREACHABLE : otherExitCode);

@@ -93,7 +93,10 @@ class GroupCommandsTest {
   void skipsAnEvent() {
     shell.server.stub("POST /group/g1/skip", 200, COMMITTED);
 
-    assertThat(shell.run("group", "skip", "g1", "-t=liked", "--partition=1", "--offset=5").err())
+    assertThat(
+            shell
+                .run("group", "skip", "--yes", "g1", "-t=liked", "--partition=1", "--offset=5")
+                .err())
         .contains("skipped offset 5 of partition 1 of topic liked for group g1");
   }
 
@@ -103,7 +106,7 @@ class GroupCommandsTest {
     shell.server.stub("DELETE /group/g1", 204, "");
 
     Result described = shell.run("group", "describe", "g1");
-    Result deleted = shell.run("group", "delete", "g1");
+    Result deleted = shell.run("group", "delete", "--yes", "g1");
 
     assertThat(described.out())
         .isEqualTo(
@@ -206,8 +209,10 @@ class GroupCommandsTest {
   @Test
   void resetWithExecuteSendsTargetOrExplicitOffsets() {
     Result earliest =
-        shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "earliest", "--execute");
-    shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to-offset", "1:6", "--execute");
+        shell.run(
+            "offset", "reset", "-g", "g1", "-t", "liked", "--to", "earliest", "--execute", "--yes");
+    shell.run(
+        "offset", "reset", "-g", "g1", "-t", "liked", "--to-offset", "1:6", "--execute", "--yes");
 
     assertThat(earliest.out())
         .isEqualTo("TOPIC  PARTITION  FROM  TO\nliked          1     -   6\n");
@@ -223,7 +228,17 @@ class GroupCommandsTest {
   @Test
   void resetRejectsUnknownPartition() {
     Result result =
-        shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to-offset", "9:0", "--execute");
+        shell.run(
+            "offset",
+            "reset",
+            "-g",
+            "g1",
+            "-t",
+            "liked",
+            "--to-offset",
+            "9:0",
+            "--execute",
+            "--yes");
 
     assertThat(result.exitCode()).isEqualTo(2);
     assertThat(result.err()).isEqualTo("ottla: liked has no partition 9\n");

@@ -70,7 +70,7 @@ class IncidentsIT {
     String skip = "group skip --cluster=main --topic=checkouts --partition=1 --offset=2 -- ";
     assertThat(run("group describe --cluster main payments"))
         .contains("the amount is not a number", "$ ottla " + skip + "payments");
-    run(skip + "payments");
+    run(skip.replace(" -- ", " --yes -- ") + "payments");
 
     consumeOrders(api.url(), remaining);
     awaitNoProblems();
@@ -126,9 +126,9 @@ class IncidentsIT {
         .contains("JOURNALS", "topic delete-events")
         .containsPattern("debug-logs +main +\\S+ MiB");
     assertThat(run("topic list")).containsPattern("debug-logs .* MiB");
-    assertThat(cli.run("topic", "alter", "debug-logs", "--retention", "1h").err())
+    assertThat(cli.run("topic", "alter", "debug-logs", "--retention", "1h", "--yes").err())
         .contains("once its newest event has expired");
-    assertThat(run("topic alter debug-logs --retention-size 1MiB"))
+    assertThat(run("topic alter debug-logs --retention-size 1MiB --yes"))
         .contains("The limit deletes only whole segments");
     run("topic delete-events debug-logs --all --yes");
 

@@ -74,7 +74,7 @@ class JobsAndWebhooksIT {
     run("work reports --stop-when-idle -- dd status=none of=" + report);
 
     assertThat(report).hasContent("[2]");
-    run("schedule delete leap-day");
+    run("schedule delete --yes leap-day");
     assertThat(run("schedule list")).doesNotContain("leap-day");
   }
 
@@ -90,14 +90,14 @@ class JobsAndWebhooksIT {
         .contains("r#101 ada");
     assertThat(attempt("", "job list reminders scheduled").err()).contains("--limit");
     run("job reschedule reminders r --delay 1h");
-    run("job cancel reminders r");
+    run("job cancel --yes reminders r");
     run("job run-now reminders --topic reminders --partition 0 --offset 1");
 
     assertThat(run("job describe reminders r"))
         .contains("rescheduled")
         .containsPattern("OUTCOME\\s+cancelled");
     awaitOutput("job list reminders ready --json", "\"ottla-id\":\"r#2\"");
-    assertThat(attempt("", "job cancel reminders unknown").exitCode()).isEqualTo(3);
+    assertThat(attempt("", "job cancel --yes reminders unknown").exitCode()).isEqualTo(3);
   }
 
   @Test
@@ -106,8 +106,8 @@ class JobsAndWebhooksIT {
     pipe("\0\0\0\0\1\6bob:1\n".repeat(2), "produce avro-keyed -k : --delay 24h");
     awaitOutput("queue describe avro-keyed", "AAAAAAEGYm9i (base64) 1 avro-keyed 0 0");
 
-    assertThat(attempt("", "queue clear-key avro-keyed bob").err()).contains("schema id");
-    run("queue clear-key avro-keyed AAAAAAEGYm9i --base64");
+    assertThat(attempt("", "queue clear-key --yes avro-keyed bob").err()).contains("schema id");
+    run("queue clear-key --yes avro-keyed AAAAAAEGYm9i --base64");
 
     assertThat(run("job list avro-keyed dead")).hasLineCount(3);
   }
@@ -118,14 +118,14 @@ class JobsAndWebhooksIT {
     pipe("ada:1\nada:2\nada:0\n", "produce keyed -k : --delay 24h");
     awaitOutput("queue describe keyed", "ada 1 keyed 0 0");
 
-    run("queue clear-key keyed ada");
+    run("queue clear-key --yes keyed ada");
 
     assertThat(run("job list keyed dead")).hasLineCount(3);
     assertThat(run("queue list")).contains("keyed c1 dead_letters");
     assertThat(run("job list keyed dead --by-error")).contains("2 its key was cleared");
     assertThat(run("job discard keyed --key ada --error cleared --dry-run --json"))
         .contains("\"count\":2");
-    assertThat(run("job discard keyed --filter value>1 --json")).contains("\"count\":1");
+    assertThat(run("job discard --yes keyed --filter value>1 --json")).contains("\"count\":1");
     assertThat(run("job list keyed --state dead --key ada")).hasLineCount(2);
     assertThat(run("queue alter keyed --filter= --json")).contains("\"filter\":null");
   }
@@ -197,7 +197,7 @@ class JobsAndWebhooksIT {
       assertThat(failed.exitCode()).isEqualTo(1);
       assertThat(failed.lines().getLast()).contains("400", "first second");
       assertThat(run("webhook list --state paused")).contains("hook c1 paused");
-      run("webhook delete --force hook");
+      run("webhook delete --yes --force hook");
       assertThat(attempt("", "webhook describe hook").exitCode()).isEqualTo(3);
     }
   }
@@ -273,7 +273,7 @@ class JobsAndWebhooksIT {
     try {
       eventually(until);
     } finally {
-      run("queue delete --force " + queue);
+      run("queue delete --yes --force " + queue);
     }
     assertThat(worker.get(HangTimeout.SECONDS, TimeUnit.SECONDS).err()).contains("queue_not_found");
   }

@@ -77,7 +77,8 @@ class KeyCommandsTest {
     shell.server.stub("POST /topic/t/erasures", 202, WAITING);
     shell.server.stub("GET /topic/t/erasures/e", 200, completed);
 
-    Result result = shell.run("topic", "erase", "t", "aw==", "--base64", "--force", "--json");
+    Result result =
+        shell.run("topic", "erase", "--yes", "t", "aw==", "--base64", "--force", "--json");
 
     assertThat(shell.server.received().getFirst().body())
         .isEqualTo("{\"keys_base64\":[\"aw==\"],\"force\":true}");
@@ -89,7 +90,7 @@ class KeyCommandsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"topic erase t k", "topic erasures t e --wait"})
+  @ValueSource(strings = {"topic erase t k --yes", "topic erasures t e --wait"})
   void waitForAPartialErasureFails(String command) {
     shell.server.stub("POST /topic/t/erasures", 202, WAITING);
     shell.server.stub("GET /topic/t/erasures/e", 200, WAITING.replace("running", "partial"));
@@ -105,14 +106,14 @@ class KeyCommandsTest {
     shell.server.stub("POST /topic/t/erasures", 202, WAITING);
     String key = "@" + Files.writeString(directory.resolve("alice"), "bob");
 
-    shell.run("topic", "erase", "t", key, "--no-wait");
+    shell.run("topic", "erase", "--yes", "t", key, "--no-wait");
 
     assertThat(shell.server.received().getFirst().body()).contains(key).doesNotContain("bob");
   }
 
   @Test
   void keyThatTheLocaleCouldNotDecodeIsNotErased() {
-    Result result = shell.run("topic", "erase", "t", "caf\uFFFD", "--no-wait");
+    Result result = shell.run("topic", "erase", "--yes", "t", "caf\uFFFD", "--no-wait");
 
     assertThat(result.err()).contains("--keys-file");
     assertThat(shell.server.received()).isEmpty();
@@ -124,7 +125,15 @@ class KeyCommandsTest {
 
     Result result =
         shell.runWithInput(
-            "", "\uFEFFk\r\n\r\né", "topic", "erase", "t", "--keys-file", "-", "--no-wait");
+            "",
+            "\uFEFFk\r\n\r\né",
+            "topic",
+            "erase",
+            "--yes",
+            "t",
+            "--keys-file",
+            "-",
+            "--no-wait");
 
     assertThat(result.exitCode()).isZero();
     assertThat(shell.server.received().getFirst().body()).isEqualTo("{\"keys\":[\"k\",\"é\"]}");
@@ -134,7 +143,8 @@ class KeyCommandsTest {
   void nothingIsErasedWithoutConsentOrWithTooManyKeys() {
     Result declined = shell.runWithInput("012", "n\n", "topic", "erase", "t", "k");
     Result tooMany =
-        shell.runWithInput("", "k\n".repeat(10_001), "topic", "erase", "t", "--keys-file", "-");
+        shell.runWithInput(
+            "", "k\n".repeat(10_001), "topic", "erase", "--yes", "t", "--keys-file", "-");
 
     assertThat(declined.err()).contains("permanently erase the events of 1 key from t?");
     assertThat(tooMany.exitCode()).isEqualTo(ExitCode.USAGE);

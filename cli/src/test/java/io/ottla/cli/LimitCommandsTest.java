@@ -33,7 +33,7 @@ class LimitCommandsTest {
   void deletesOnlyIdleProducersByDefault() {
     shell.server.stub("DELETE /producer?owner=anonymous&idle_ms=600000", 200, "{\"deleted\":3}");
 
-    assertThat(shell.run("producer", "delete", "anonymous").err())
+    assertThat(shell.run("producer", "delete", "--yes", "anonymous").err())
         .startsWith("deleted 3 HTTP producers");
   }
 }

@@ -51,7 +51,7 @@ class ManifestCommandsTest {
 
     assertThat(shell.run("apply", "-").exitCode()).isZero();
     assertThat(sentBody()).contains("\"force\":false");
-    assertThat(shell.run("apply", "--force", "-").exitCode()).isZero();
+    assertThat(shell.run("apply", "--force", "--yes", "-").exitCode()).isZero();
     assertThat(sentBody()).contains("\"force\":true");
   }
 

@@ -40,7 +40,7 @@ class NodeRecoverCellsCommandTest {
   void sendsTheConfirmedNodes() {
     shell.server.stub("POST /cell/recover", 200, REPORT.formatted(true, null));
 
-    var result = shell.run("node", "recover-cells", "--lost", "2,3", "--execute");
+    var result = shell.run("node", "recover-cells", "--lost", "2,3", "--execute", "--yes");
 
     assertThat(result.exitCode()).isZero();
     assertThat(shell.server.received().getFirst().body())
@@ -51,7 +51,7 @@ class NodeRecoverCellsCommandTest {
   void failsIfACellIsNotRecovered() {
     shell.server.stub("POST /cell/recover", 200, REPORT.formatted(true, "\"no room\""));
 
-    var result = shell.run("node", "recover-cells", "--lost", "2,3", "--execute");
+    var result = shell.run("node", "recover-cells", "--lost", "2,3", "--execute", "--yes");
 
     assertThat(result.out()).contains("obstacle: no room");
     assertThat(result.exitCode()).isOne();

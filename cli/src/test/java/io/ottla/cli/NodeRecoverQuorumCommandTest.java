@@ -35,7 +35,7 @@ class NodeRecoverQuorumCommandTest {
   void sendsTheConfirmedNodes() {
     shell.server.stub("POST /quorum/recover", 200, REPORT.formatted(true));
 
-    var result = shell.run("node", "recover-quorum", "--lost", "2,3", "--execute");
+    var result = shell.run("node", "recover-quorum", "--lost", "2,3", "--execute", "--yes");
 
     assertThat(result.err()).contains("recovered the controller quorum");
     assertThat(shell.server.received().getFirst().body())

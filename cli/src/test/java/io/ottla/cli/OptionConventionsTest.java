@@ -65,8 +65,8 @@ class OptionConventionsTest {
           webhook alter w --retry-backoff-max 10m            | "retry_backoff_max_ms":600000
           incoming-webhook alter w --tolerance 2h            | "tolerance_ms":7200000
           incoming-webhook alter w --previous-secret-ttl 1d  | "previous_secret_ttl_ms":86400000
-          topic alter t --retention 90d                      | "retention_ms":7776000000
-          topic alter t --retention-size unlimited           | "retention_bytes":-1
+          topic alter t --retention 90d --yes                | "retention_ms":7776000000
+          topic alter t --retention-size unlimited --yes     | "retention_bytes":-1
           token create t --role admin --sent-per-second 2MiB | "sent_bytes_per_second":2097152
           """)
   void quantityIsSentInTheUnitOfTheApi(String command, String field) {

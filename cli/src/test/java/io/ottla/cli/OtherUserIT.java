@@ -44,7 +44,7 @@ class OtherUserIT {
 
   @ParameterizedTest
   @CsvSource({
-    "token revoke me --token-file HOME/tokens",
+    "token revoke me --yes --token-file HOME/tokens",
     "token create other --role admin --token-file HOME/new/tokens",
     "certs --create-ca --dir HOME/certs",
     "backup copy HOME/.. HOME/bucket"
@@ -78,7 +78,7 @@ class OtherUserIT {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
     Map<String, Object> access = Files.readAttributes(file, "unix:uid,gid,mode");
 
-    assertThat(cli.run(split("token revoke me --token-file " + file)).exitCode()).isZero();
+    assertThat(cli.run(split("token revoke me --yes --token-file " + file)).exitCode()).isZero();
 
     assertThat(List.of(file, accepted))
         .allSatisfy(

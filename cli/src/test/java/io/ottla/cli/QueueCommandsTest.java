@@ -24,7 +24,9 @@ class QueueCommandsTest {
     shell.server.stub("POST /queue/q/discard", 200, "{\"count\":0}");
 
     assertThat(
-            shell.run("job", "discard", "q", "--topic=t", "--partition=0", "--offset=7").exitCode())
+            shell
+                .run("job", "discard", "--yes", "q", "--topic=t", "--partition=0", "--offset=7")
+                .exitCode())
         .isEqualTo(3);
   }
 
@@ -44,7 +46,8 @@ class QueueCommandsTest {
   void changeByConditionsShowsItsCountFirst() {
     shell.server.stub("POST /queue/q/cancel", 200, "{\"count\":7,\"skipped\":2,\"jobs\":[]}");
 
-    assertThat(shell.run("job", "cancel", "q", "--state=retrying", "--error=timeout").err())
+    assertThat(
+            shell.run("job", "cancel", "--yes", "q", "--state=retrying", "--error=timeout").err())
         .containsSubsequence("jobs to cancel: 7", "jobs cancelled: 7", "of their state: 2");
     assertThat(shell.run("job", "cancel", "q", "a", "--key=k").exitCode()).isEqualTo(2);
   }
@@ -69,7 +72,7 @@ class QueueCommandsTest {
         "unreadable":[{"topic":"t","partition":0,"first_offset":0,"last_offset":29,"count":30}]}
         """);
 
-    assertThat(shell.run("job", "cancel", "q", "a").err())
+    assertThat(shell.run("job", "cancel", "--yes", "q", "a").err())
         .contains("offset 35 of t-0 is cancelled", "30 jobs at offsets 0 to 29 of t-0");
   }
 

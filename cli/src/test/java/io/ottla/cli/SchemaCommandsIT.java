@@ -69,7 +69,7 @@ class SchemaCommandsIT {
     assertThat(attempt("", "schema compatibility --cluster c2").out())
         .content()
         .doesNotContain("NONE");
-    run("", "schema delete kept --all --cluster c2");
+    run("", "schema delete kept --all --yes --cluster c2");
   }
 
   @Test
@@ -137,7 +137,7 @@ class SchemaCommandsIT {
     run("'int'", "schema register types/money - --type avro --cluster c1");
     run("", "schema compatibility types/money --set none --cluster c1");
     run(MONEY, "schema register types/money - --type avro --cluster c1");
-    run("", "schema delete types/money 1 --cluster c1");
+    run("", "schema delete types/money 1 --cluster c1 --yes");
     run(ORDER, "schema register order - --type avro --reference Money=types/money:2 --cluster c1");
 
     for (int i = 0; i < 2; i++) {

@@ -116,7 +116,8 @@ class TopicCommandsTest {
   void alterChangesCleanupPolicyAndSegmentSize() {
     shell.server.stub("PATCH /topic/liked", 200, Shell.TOPIC);
 
-    shell.run("topic", "alter", "liked", "--cleanup-policy", "delete", "--segment-size", "4KiB");
+    shell.run(
+        "topic", "alter", "liked", "--cleanup-policy", "delete", "--segment-size", "4KiB", "--yes");
 
     assertThat(shell.server.received().getFirst().body())
         .isEqualTo("{\"segment_bytes\":4096,\"cleanup_policy\":\"delete\"}");
@@ -158,7 +159,7 @@ class TopicCommandsTest {
   void deleteWithJsonPrintsEmptyObject() {
     shell.server.stub("DELETE /topic/liked", 204, "");
 
-    Result result = shell.run("topic", "delete", "liked", "--json");
+    Result result = shell.run("topic", "delete", "--yes", "liked", "--json");
 
     assertThat(result).isEqualTo(new Result(0, "{}\n", "deleted topic liked\n"));
   }
@@ -171,8 +172,8 @@ class TopicCommandsTest {
         200,
         "{\"topic\":\"liked\",\"partitions\":[]}");
 
-    assertThat(shell.run("topic", "delete", "liked", "--force").exitCode()).isZero();
-    assertThat(shell.run("topic", "delete-events", "liked", "--all", "--force").exitCode())
+    assertThat(shell.run("topic", "delete", "--yes", "liked", "--force").exitCode()).isZero();
+    assertThat(shell.run("topic", "delete-events", "--yes", "liked", "--all", "--force").exitCode())
         .isZero();
   }
 
@@ -186,8 +187,14 @@ class TopicCommandsTest {
 
     Result partial =
         shell.run(
-            "topic", "delete-events", "liked", "--cluster=c1", "--partition=1", "--before=17");
-    Result all = shell.run("topic", "delete-events", "liked", "--all", "--json");
+            "topic",
+            "delete-events",
+            "--yes",
+            "liked",
+            "--cluster=c1",
+            "--partition=1",
+            "--before=17");
+    Result all = shell.run("topic", "delete-events", "--yes", "liked", "--all", "--json");
 
     assertThat(partial.out())
         .isEqualTo(
@@ -200,13 +207,13 @@ class TopicCommandsTest {
 
   @Test
   void deleteEventsRequiresAnOffsetOrAll() {
-    assertThat(shell.run("topic", "delete-events", "liked", "--partition=0").exitCode())
+    assertThat(shell.run("topic", "delete-events", "--yes", "liked", "--partition=0").exitCode())
         .isEqualTo(2);
   }
 
   @Test
   void deleteEventsRejectsOffsetWithoutPartition() {
-    Result result = shell.run("topic", "delete-events", "liked", "--before=17");
+    Result result = shell.run("topic", "delete-events", "--yes", "liked", "--before=17");
 
     assertThat(result.exitCode()).isEqualTo(2);
     assertThat(shell.server.received()).isEmpty();

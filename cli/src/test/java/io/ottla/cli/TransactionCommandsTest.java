@@ -28,7 +28,7 @@ class TransactionCommandsTest {
 
     assertThat(shell.run("transaction", "list").out())
         .containsSubsequence("job-1", "c1", "2026-01-02", "liked-2");
-    assertThat(shell.run("transaction", "abort", "job-1").err())
+    assertThat(shell.run("transaction", "abort", "--yes", "job-1").err())
         .isEqualTo("aborted the transaction of job-1\n");
   }
 
@@ -48,9 +48,10 @@ class TransactionCommandsTest {
     shell.server.stub("DELETE /transactional-id?name=job-1&idle_ms=0", 204, "");
     shell.server.stub("DELETE /transactional-id?prefix=job-&idle_ms=5", 204, "");
 
-    assertThat(shell.run("transaction", "delete-id", "job-1").err())
+    assertThat(shell.run("transaction", "delete-id", "--yes", "job-1").err())
         .isEqualTo("deleted transactional id job-1\n");
-    assertThat(shell.run("transaction", "delete-id", "job-", "--prefix", "--idle=5ms").err())
+    assertThat(
+            shell.run("transaction", "delete-id", "--yes", "job-", "--prefix", "--idle=5ms").err())
         .isEqualTo("deleted finished transactional ids that start with job-\n");
   }
 }

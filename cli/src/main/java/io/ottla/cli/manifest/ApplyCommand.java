@@ -3,6 +3,7 @@ package io.ottla.cli.manifest;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Confirmation;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.ManifestChanges;
 import io.ottla.client.admin.OttlaAdmin;
@@ -14,6 +15,8 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,11 +51,16 @@ public final class ApplyCommand extends AdminCommand {
               + " from a queue.")
   private boolean isForced;
 
+  @Mixin private Confirmation confirmation;
   @Mixin private ClusterOption cluster;
 
   @Override
   protected void run(OttlaAdmin admin) {
-    ManifestChanges result = send(admin, read());
+    String yaml = read();
+    if (isForced && !isDryRun) {
+      confirm(confirmation, () -> promptFor(send(admin, yaml, /* isPlan= */ true)));
+    }
+    ManifestChanges result = send(admin, yaml, isDryRun);
     print(result.json(), () -> result.changes().forEach(this::printChange));
     console().flush();
     String summary = isDryRun ? "dry run: %s to change, %s unchanged" : "%s changed, %s unchanged";
@@ -60,6 +68,17 @@ public final class ApplyCommand extends AdminCommand {
     if (isDryRun && result.canLoseData() && !isForced) {
       throw CommandFailure.failed("these changes can delete data, and require " + FORCE);
     }
+  }
+
+  /** Returns null if the plan deletes nothing. */
+  private static @Nullable String promptFor(ManifestChanges plan) {
+    String resources =
+        plan.changes().stream()
+            .filter(
+                change -> change.fields().stream().anyMatch(ManifestChanges.FieldChange::dataLoss))
+            .map(change -> change.kind() + " " + change.name())
+            .collect(Collectors.joining(", "));
+    return resources.isEmpty() ? null : "apply changes that can delete data of " + resources + "?";
   }
 
   private String read() {
@@ -85,9 +104,9 @@ public final class ApplyCommand extends AdminCommand {
     }
   }
 
-  private ManifestChanges send(OttlaAdmin admin, String yaml) {
+  private ManifestChanges send(OttlaAdmin admin, String yaml, boolean isPlan) {
     try {
-      return isDryRun
+      return isPlan
           ? admin.manifests().dryRun(cluster.name(), yaml)
           : admin.manifests().apply(cluster.name(), yaml, isForced);
     } catch (OttlaException e) {

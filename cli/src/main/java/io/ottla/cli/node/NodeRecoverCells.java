@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
 final class NodeRecoverCells extends NodeRecoveryCommand {
   @Override
   protected void run(NodeAdmin admin) {
+    confirmExecution("recover the cells, and give up the events that only the lost nodes have?");
     CellRecoveryReport report = admin.recoverCells(lost, execute);
     print(report.json(), () -> printText(report));
     if (execute && report.cells().stream().anyMatch(cell -> cell.obstacle().isPresent())) {

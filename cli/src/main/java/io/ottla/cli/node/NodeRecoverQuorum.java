@@ -13,6 +13,8 @@ import picocli.CommandLine.Command;
 final class NodeRecoverQuorum extends NodeRecoveryCommand {
   @Override
   protected void run(NodeAdmin admin) {
+    confirmExecution(
+        "replace the controller quorum, and give up the changes that only the lost nodes have?");
     QuorumRecoveryReport report = admin.recoverQuorum(lost, execute);
     print(report.json(), () -> printText(report));
   }

@@ -1,7 +1,9 @@
 package io.ottla.cli.node;
 
+import io.ottla.cli.terminal.Confirmation;
 import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** A command that continues without lost nodes, and prints only its plan unless told otherwise. */
@@ -15,6 +17,13 @@ abstract class NodeRecoveryCommand extends NodeAdminCommand {
 
   @Option(names = "--execute", description = "Carry out the plan.")
   boolean execute;
+
+  @Mixin private Confirmation confirmation;
+
+  /** Obtains consent, unless this is a dry run. */
+  final void confirmExecution(String prompt) {
+    confirm(confirmation, () -> execute ? prompt : null);
+  }
 
   /** Ends a dry run with the command line that carries it out. */
   final void printHowToExecute(String command, List<Integer> lostNodes) {

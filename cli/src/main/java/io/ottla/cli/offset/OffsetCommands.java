@@ -184,6 +184,8 @@ public final class OffsetCommands {
     @Option(names = "--execute", description = "Apply the reset.")
     private boolean execute;
 
+    @Mixin private Confirmation confirmation;
+
     /** Converts {@code --to} to the server's format: a named position or epoch milliseconds. */
     static final class PositionConverter implements ITypeConverter<String>, Iterable<String> {
       private static final List<String> NAMED_POSITIONS = List.of("earliest", "latest");
@@ -233,6 +235,9 @@ public final class OffsetCommands {
         console().printMessage("dry run: add --execute to apply the reset");
         return;
       }
+      confirm(
+          confirmation,
+          () -> "overwrite the offsets of group " + group + " in topic " + topic + "?");
       Map<Integer, Long> targetOffsets = new TreeMap<>();
       plan.changes().forEach(change -> targetOffsets.put(change.partition(), change.to()));
       CommittedOffsets committed =

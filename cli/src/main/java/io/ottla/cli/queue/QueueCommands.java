@@ -125,6 +125,7 @@ public final class QueueCommands {
   static final class QueueAlter extends QueueSubcommand {
     @Mixin private DeliveryOptions.Alter delivery;
     @Mixin private ForceOption force;
+    @Mixin private Confirmation confirmation;
     @Mixin private LeaseOptions lease;
 
     @Option(
@@ -139,6 +140,7 @@ public final class QueueCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for queue " + name);
       }
+      confirm(confirmation, () -> force.promptToAlter("queue " + name));
       printQueue(admin.alterQueue(cluster.name(), name, force.addTo(changes)));
     }
   }

@@ -2,11 +2,11 @@ package io.ottla.cli.terminal;
 
 import picocli.CommandLine.Option;
 
-/** The {@code --yes} option, which skips the confirmation prompt. */
+/** The {@code --yes} option, which gives the consent that a prompt would ask for. */
 public final class Confirmation {
   @Option(
       names = {"-y", "--yes"},
-      description = "Skip the confirmation prompt. Implied without a terminal.")
+      description = "Confirm in advance. Required if there is no terminal to ask on.")
   private boolean confirmed;
 
   boolean isConfirmed() {

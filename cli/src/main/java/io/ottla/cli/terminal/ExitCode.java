@@ -12,7 +12,7 @@ public final class ExitCode {
   /** The server returned an error or is not ready, or a file could not be read. */
   public static final int FAILED = 1;
 
-  /** The command line is invalid; nothing was sent. */
+  /** The command line is invalid, or lacks {@code --yes}; nothing was changed. */
   public static final int USAGE = 2;
 
   /** The requested resource does not exist. */
@@ -33,7 +33,7 @@ public final class ExitCode {
     Map<String, String> descriptions = new LinkedHashMap<>();
     descriptions.put(" 0", "success");
     descriptions.put(" 1", "the request failed; for status, the server is not ready");
-    descriptions.put(" 2", "usage error; nothing was sent");
+    descriptions.put(" 2", "usage error, or --yes is missing; nothing was changed");
     descriptions.put(" 3", "not found");
     descriptions.put(" 4", "no response from the server, or only a gateway's");
     descriptions.put(" 5", "some events or consumed offsets were not committed");

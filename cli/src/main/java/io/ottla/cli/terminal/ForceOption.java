@@ -1,6 +1,7 @@
 package io.ottla.cli.terminal;
 
 import io.ottla.client.admin.Settings;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The {@code --force} option of the commands that can remove unfinished jobs. */
@@ -12,6 +13,11 @@ public final class ForceOption {
 
   public boolean isForced() {
     return isForced;
+  }
+
+  /** Returns the prompt of an {@code alter} command, or null if the server would protect jobs. */
+  public @Nullable String promptToAlter(String resource) {
+    return isForced ? "alter " + resource + ", even if that discards unfinished jobs?" : null;
   }
 
   /** Returns the changes of an {@code alter} command, with this option. */

@@ -137,6 +137,7 @@ public final class TopicCommands {
     private List<String> deletedConfigs = new ArrayList<>();
 
     @Mixin private ForceOption force;
+    @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
@@ -145,6 +146,13 @@ public final class TopicCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }
+      confirm(
+          confirmation,
+          () ->
+              options.canDeleteEvents(
+                      deletedConfigs, () -> admin.describeTopic(cluster.name(), name))
+                  ? "let topic " + name + " delete events that it has kept so far?"
+                  : force.promptToAlter("topic " + name));
       TopicDescription topic = admin.alterTopic(cluster.name(), name, force.addTo(changes));
       print(topic.json(), () -> TopicTables.printWithNote(console(), topic));
       if (options.retentionMs != null && options.retentionMs >= 0) {

@@ -200,7 +200,7 @@ class MachinesIT {
       servers.get(1).destroyForcibly().waitFor();
       SecuredServer.run(shell, "rm -rf machine-2/ottla-data");
       launch(network, 2);
-      awaitSuccess(shell, findBlock(blocks, "node replace").strip());
+      awaitSuccess(shell, findBlock(blocks, "node replace").strip() + " --yes");
       awaitSuccess(shell, "! ./ottla node list | grep unreachable");
       awaitSuccess(shell, "cmp machine-1/ottla-tokens.json machine-2/ottla-tokens.json");
       awaitSuccess(

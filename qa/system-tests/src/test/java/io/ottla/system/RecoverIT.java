@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,8 +63,10 @@ class RecoverIT {
     TestServer.ProcessResult unknownBroker =
         recover(server, "--cluster", "c1", "--from-broker", "9");
     assertThat(unknownBroker.exitCode()).as(unknownBroker.output()).isEqualTo(1);
-    allGroups = Stream.concat(Stream.of(allGroups), Stream.of("--execute")).toArray(String[]::new);
-    TestServer.ProcessResult executed = recover(server, allGroups);
+    TestServer.ProcessResult unconfirmed = recover(server, "--cluster", "c1", "--execute");
+    assertThat(unconfirmed.exitCode()).as(unconfirmed.output()).isEqualTo(2);
+    assertThat(unconfirmed.output()).contains("add --yes");
+    TestServer.ProcessResult executed = recover(server, "--cluster", "c1", "--execute", "--yes");
     assertThat(executed.exitCode()).as(executed.output()).isZero();
 
     ServerProcess restarted = server.start();

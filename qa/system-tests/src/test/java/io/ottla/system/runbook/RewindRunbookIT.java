@@ -49,7 +49,7 @@ class RewindRunbookIT {
     machines.get(3).start();
     machines.get(3).awaitLive();
 
-    String report = machines.ottla(rewind);
+    String report = machines.ottla(rewind + " --yes");
 
     machines.awaitHealthy();
     load.awaitProgress();

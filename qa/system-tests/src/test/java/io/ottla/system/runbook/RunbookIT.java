@@ -75,7 +75,7 @@ class RunbookIT {
 
   private void awaitReplacement(int node) {
     String peer = machines.get(node).settings().required("peer").asString();
-    awaitOttla("ottla node replace %d --peer %s".formatted(node, peer));
+    awaitOttla("ottla node replace %d --peer %s --yes".formatted(node, peer));
   }
 
   private void awaitController() {
@@ -256,7 +256,7 @@ class RunbookIT {
     await().until(() -> Files.readString(tokenFile).contains("leaked"));
     machines.get(1).kill();
     awaitController();
-    assertThat(machines.tryOttla("ottla token revoke leaked").output())
+    assertThat(machines.tryOttla("ottla token revoke leaked --yes").output())
         .contains("nodes [1, 4] have not stored the change");
     machines.get(2).lose();
     machines.get(3).lose();
@@ -269,7 +269,7 @@ class RunbookIT {
         .doesNotContain("stays unavailable");
     assertThat(describeNodes(machines.get(1)).findValuesAsString("controller"))
         .containsOnly("false");
-    awaitOttla("ottla node recover-quorum --lost 2,3 --execute");
+    awaitOttla("ottla node recover-quorum --lost 2,3 --execute --yes");
     assertThat(awaitOttla("ottla token list")).contains("leaked");
     machines.get(2).start();
     machines.get(3).start();
@@ -317,9 +317,9 @@ class RunbookIT {
                 output -> output.contains("group 3 continues from broker 3"));
     machines.get(1).start();
     machines.get(2).start();
-    String recoverQuorum = "ottla node recover-quorum --lost 1,2 --execute";
+    String recoverQuorum = "ottla node recover-quorum --lost 1,2 --execute --yes";
     await().until(() -> machines.tryOttlaOn(survivor, token, recoverQuorum).exitCode() == 0);
-    awaitOttla("ottla node recover-cells --execute");
+    awaitOttla("ottla node recover-cells --execute --yes");
 
     assertHealthyWithReportedLoss(report);
     load.assertResentRequestsAreStored();
@@ -349,7 +349,7 @@ class RunbookIT {
             .until(
                 () -> machines.tryOttla("ottla node recover-cells").output(),
                 output -> output.contains("group 3 continues") && !output.contains("obstacle"));
-    String confirmation = " --lost %d,%d --execute".formatted(lost.get(0), lost.get(1));
+    String confirmation = " --lost %d,%d --execute --yes".formatted(lost.get(0), lost.get(1));
     if (lost.getLast() <= 3) {
       awaitOttla("ottla node recover-quorum" + confirmation);
     }
@@ -392,7 +392,7 @@ class RunbookIT {
     String command =
         "ottla recover --data-dir disk-1 --data-dir disk-2 --data-dir disk-3 --cluster main";
     String report = machines.ottlaOn(server, command);
-    machines.ottlaOn(server, command + " --execute");
+    machines.ottlaOn(server, command + " --execute --yes");
     server.start();
 
     assertHealthyWithReportedLoss(report);
