@@ -95,7 +95,7 @@ class BackupCommandsTest {
                 .runWithInput("012", "\n", "backup", "now", "--cluster", "c1", "--accept-loss")
                 .err())
         .contains(offsets, "[y/N]", "nothing was changed");
-    assertThat(shell.run("backup", "now", "--cluster", "c1", "--accept-loss").err())
+    assertThat(shell.run("backup", "now", "--cluster", "c1", "--accept-loss", "--yes").err())
         .contains("lost " + offsets);
     assertThat(shell.run("restore", "--accept-loss").err()).contains("lost " + offsets);
     assertThat(shell.server.received())

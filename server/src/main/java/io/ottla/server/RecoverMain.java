@@ -4,6 +4,7 @@ import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.platform.disk.IoFailure;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceException;
+import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -18,6 +19,7 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
@@ -54,6 +56,11 @@ public final class RecoverMain implements Callable<Integer> {
       names = "--execute",
       description = "Apply the changes. Back up the data directories first.")
   private boolean execute;
+
+  @Option(
+      names = {"-y", "--yes"},
+      description = "Confirm in advance. Required if there is no terminal to ask on.")
+  private boolean isConfirmed;
 
   private RecoverMain() {}
 
@@ -137,6 +144,17 @@ public final class RecoverMain implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (execute && mode != null && !isConfirmed) {
+      Console terminal = System.console();
+      if (terminal == null || !terminal.isTerminal()) {
+        throw new ParameterException(
+            spec.commandLine(), "to confirm without a terminal, add --yes");
+      }
+      String reply = terminal.readLine("replace the data that the dry run lists? [y/N] ");
+      if (reply == null || !reply.strip().matches("(?i)y|yes")) {
+        return fail("nothing was changed");
+      }
+    }
     try (var recovery = open()) {
       if (mode == null) {
         recovery.report().forEach(System.out::println);

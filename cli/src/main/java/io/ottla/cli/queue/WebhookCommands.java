@@ -152,6 +152,7 @@ public final class WebhookCommands {
 
     @Mixin private DeliveryOptions.Alter delivery;
     @Mixin private ForceOption force;
+    @Mixin private Confirmation confirmation;
     @Mixin private EndpointOptions options;
 
     @Override
@@ -164,6 +165,7 @@ public final class WebhookCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for webhook " + name);
       }
+      confirm(confirmation, () -> force.promptToAlter("webhook " + name));
       printWebhook(admin.webhooks(cluster.name()).alter(name, force.addTo(changes)), newSecret);
     }
   }

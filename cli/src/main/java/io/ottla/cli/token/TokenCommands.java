@@ -1,6 +1,7 @@
 package io.ottla.cli.token;
 
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.NewToken;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -146,8 +148,11 @@ public final class TokenCommands {
     @Parameters(paramLabel = "NAME", description = "Token name or id.")
     private String name;
 
+    @Mixin private Confirmation confirmation;
+
     @Override
     void run(TokenAdmin tokenAdmin) throws IOException {
+      confirm(confirmation, () -> "revoke token " + name + "?");
       tokenAdmin.revoke(name);
       report("revoked token " + name);
     }

@@ -117,6 +117,10 @@ final class TopicDescriptions {
                       remoteLogInfos.get(
                           new RemoteReplica(cluster.locator().nodeOf(broker.id()), partition))));
       if (logInfo.isEmpty()) {
+        // Clients take the offsets of a partition that has a leader for current.
+        if (leader.equals(OptionalInt.of(broker.id())) && !cluster.locator().isLocal(broker)) {
+          leader = OptionalInt.empty();
+        }
         continue;
       }
       LogInfo replica = logInfo.get();

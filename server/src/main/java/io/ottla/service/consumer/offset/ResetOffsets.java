@@ -87,6 +87,9 @@ final class ResetOffsets {
       return consumerId.isPresent()
           && consumerLookup.find(consumerId.getAsLong()).consumer().group().equals(group);
     } catch (ServiceException e) {
+      if (e.code().retriable()) {
+        throw e;
+      }
       return false;
     }
   }

@@ -1844,8 +1844,9 @@ paths:
         - name: until
           in: query
           description: |
-            With `partition`: stops before the first event at or after this time, or at the current end of the partition. A bounded read
-            never waits for new events, but it is not complete until the open transactions in its range have ended.
+            With `partition` or a key: ends the read at the current end of the log. A time selects the events with earlier timestamps, even if
+            they are out of order. A time in `from` is then their inclusive lower bound, also beside `offset` or `cursor`. A bounded read
+            never waits for new events, but it is not complete until the open transactions have ended.
             With `follow=true`, the entire range is streamed in one response, which lacks its final HTTP chunk
             if it is interrupted. Not supported with server-sent events.
           schema: {$ref: '#/components/schemas/StartFrom'}
@@ -7419,7 +7420,9 @@ components:
       required: [partition, leader, replicas, start_offset, end_offset, last_stable_offset]
       properties:
         partition: {type: integer}
-        leader: {description: The broker id of the leader; `null` if there is no leader, type: [integer, 'null']}
+        leader:
+          description: The broker id of the leader; `null` if no leader is reachable. The offsets may then be too low, and are 0 if no replica is.
+          type: [integer, 'null']
         replicas: {description: The ids of the brokers that have a replica, type: array, items: {type: integer}}
         start_offset: {description: The offset of the oldest event, type: integer, format: int64}
         end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
@@ -7694,7 +7697,9 @@ components:
       format: int64
 
     ScanLimitReached:
-      description: Present and `true` if a filtered read stopped early. More events may match even if this response has none.
+      description: |
+        Present and `true` if a read by filter, key or time stopped early. More events may match even if this response has none.
+        A forward read of all partitions with `until` has it in every response but the last.
       type: boolean
 
     Events:
