@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -89,6 +90,69 @@ class IncomingWebhooksTest {
   }
 
   @Test
+  void githubDeliveriesWithTheSameBodyAreStoredOnceEach() throws Exception {
+    create("github", "").ok(201);
+
+    for (String delivery : List.of("d1", "d2", "d2")) {
+      deliverSigned("{}", "X-GitHub-Delivery", delivery).ok(200);
+    }
+    deliverSigned("{}").invalid("id_from");
+
+    assertThat(events().findValuesAsString("ottla-id")).containsExactly("d1", "d2");
+  }
+
+  @Test
+  void hmacMergesEqualBodiesOnlyOnRequest() throws Exception {
+    create("hmac", ",'signature_header':'X-Signature'").ok(201);
+
+    assertThat(deliver("1", "X-Signature", hmac("1")).text()).isEqualTo(STORED);
+    assertThat(deliver("1", "X-Signature", hmac("1")).text()).isEqualTo(STORED);
+    send("PATCH", "/incoming-webhook/$", "{'id_from':'body:sha256'}").ok(200);
+
+    assertThat(deliver("1", "X-Signature", hmac("1")).text()).isEqualTo(STORED);
+    assertThat(deliver("1", "X-Signature", hmac("1")).text()).isEqualTo(REPEATED);
+  }
+
+  /** The secret, challenge and response are the specification's example. */
+  @Test
+  void endpointVerificationIsAnsweredWithTheNewestSecretAndNotStored() throws Exception {
+    create("standard_webhooks", "").ok(201);
+    send("PATCH", "/incoming-webhook/$", "{'secret':'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw'}")
+        .ok(200);
+    String challenge = "0njH7N3kV5eXPB+/eh+eoA2Ahvz2JgNp0iC/BLOl6yM=";
+
+    HttpResponse<Void> response = handshake("POST", "webhook-challenge", challenge);
+
+    assertThat(response.statusCode()).isEqualTo(204);
+    assertThat(response.headers().allValues("webhook-challenge-response"))
+        .containsExactly("v1,2WoO4Z1kjgoudcvk4PX/8LDD6FNJDEUHMtYqZpNx/FA=");
+    assertThat(deliverSigned("{}", "webhook-challenge", challenge).status()).isEqualTo(204);
+    assertThat(events()).isEmpty();
+  }
+
+  @Test
+  void slacksCertificateCheckIsAnsweredAndNotStored() throws Exception {
+    create("slack", "").ok(201);
+
+    for (String check : List.of("ssl_check=1&token=t", "token=t&ssl_check=1&payload=1")) {
+      assertThat(deliver(check).status()).isEqualTo(200);
+      assertThat(deliverAsSlack(check).status()).isEqualTo(200);
+    }
+    assertThat(events()).isEmpty();
+
+    for (String other : List.of("ssl_check=10", "text=ssl_check=1", "{\"a\":\"&ssl_check=1&\"}")) {
+      deliver(other).problem(401, "invalid_signature");
+    }
+  }
+
+  @Test
+  void handshakeOfAnotherProviderIsAnOrdinaryRequest() {
+    create("password", "").ok(201);
+
+    deliver("ssl_check=1", "webhook-challenge", "c").problem(401, "invalid_signature");
+  }
+
+  @Test
   void slackVerifiesItsUrlAndSendsEventsCommandsAndInteractions() throws Exception {
     create("slack", "").ok(201);
     String verification = "{\"type\":\"url_verification\",\"challenge\":\"3eZb\"}";
@@ -110,19 +174,20 @@ class IncomingWebhooksTest {
         .containsExactly("{\"a\":1}", "{\"command\":\"/go\",\"text\":\"\"}", "[2]");
   }
 
-  @Test
-  void shopifyEventsWithTheSameBodyAreStoredOnceEach() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"X-Shopify-", "Shopify-"})
+  void shopifyEventsWithTheSameBodyAreStoredOnceEach(String prefix) throws Exception {
     create("shopify", "").ok(201);
 
     for (String topic : List.of("orders/create", "orders/paid", "orders/paid")) {
       String signature = base64Hmac("{}");
       deliver(
               "{}",
-              "X-Shopify-Hmac-Sha256",
+              prefix + "Hmac-Sha256",
               signature,
-              "X-Shopify-Topic",
+              prefix + "Topic",
               topic,
-              "X-Shopify-Webhook-Id",
+              prefix + "Webhook-Id",
               topic)
           .ok(200);
     }
@@ -179,10 +244,15 @@ class IncomingWebhooksTest {
   }
 
   private HttpResponse<Void> handshake() throws Exception {
+    return handshake("OPTIONS", "WebHook-Request-Origin", "eventgrid.azure.net");
+  }
+
+  private HttpResponse<Void> handshake(String method, String header, String value)
+      throws Exception {
     HttpRequest request =
         HttpRequest.newBuilder(DEPLOYMENT.url().resolve("/ingest/" + name))
-            .method("OPTIONS", HttpRequest.BodyPublishers.noBody())
-            .header("WebHook-Request-Origin", "eventgrid.azure.net")
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .header(header, value)
             .build();
     try (HttpClient client = HttpClient.newHttpClient()) {
       return client.send(request, HttpResponse.BodyHandlers.discarding());
@@ -212,10 +282,14 @@ class IncomingWebhooksTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"stripe", "standard_webhooks", "github"})
-  void unsignedHeadersDoNotMakeAReplayANewEvent(String verification) throws Exception {
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {"stripe | \"\"", "standard_webhooks | \"\"", "github | ,'id_from':'body:sha256'"})
+  void unsignedHeadersDoNotMakeAReplayANewEvent(String verification, String settings)
+      throws Exception {
     send("PATCH", "/topic/$", "{'partitions':8}").ok(200);
-    create(verification, "").ok(201);
+    create(verification, settings).ok(201);
     String body = "{\"id\":\"evt_1\"}";
     deliverSigned(body, "X-GitHub-Delivery", "first").ok(200);
 

@@ -138,6 +138,17 @@ public final class SignatureVerifier {
     return Optional.empty();
   }
 
+  /**
+   * Returns the response to a challenge of the Standard Webhooks extension "Webhook endpoint
+   * verification". Its key is derived from the secret, so it is not the signature of any request,
+   * and anyone may get it.
+   */
+  public static String respondTo(String challenge, IncomingWebhook webhook) {
+    byte[] secret = keyOf(webhook.verification(), webhook.secrets().current());
+    byte[] key = hmac(secret, "", UTF_8.encode("wev-v1"));
+    return "v1," + Base64.getEncoder().encodeToString(hmac(key, "", UTF_8.encode(challenge)));
+  }
+
   private static Proof proofOf(IncomingWebhook webhook, SignedRequest request) {
     return switch (webhook.verification()) {
       case STANDARD_WEBHOOKS -> {

@@ -33,7 +33,7 @@ public final class IncomingWebhookRoutes {
   /** Enough for the largest event that a topic can allow. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
-  private static final int MAX_HANDSHAKE_BYTES = 1024;
+  static final int MAX_HANDSHAKE_BYTES = 1024;
 
   private final Services services;
 

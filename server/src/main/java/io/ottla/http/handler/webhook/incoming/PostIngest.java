@@ -29,8 +29,9 @@ import java.util.Optional;
  * Handles {@code POST /ingest/{name}}: verifies a provider's request, and publishes it.
  * Thread-safe.
  *
- * <p>Invariants: the body is not parsed before it is verified. The status is 200 only if every
- * event is committed, because providers treat any 2xx status as final.
+ * <p>Invariants: the body is not parsed before it is verified, except to recognize a handshake that
+ * needs no signature. A handshake is never stored. Any other request gets 200 only if every event
+ * is committed, because providers treat any 2xx status as final.
  */
 final class PostIngest implements RequestHandler {
   /** Shorter than the ten seconds for which GitHub waits. */
@@ -54,15 +55,24 @@ final class PostIngest implements RequestHandler {
             request.pathParameter(0));
     try {
       var provided = new ProviderRequest(request);
+      Verification method = ref.webhook().verification();
+      Optional<String> challenge = provided.header("webhook-challenge");
+      if (method == Verification.STANDARD_WEBHOOKS && challenge.isPresent()) {
+        String response = SignatureVerifier.respondTo(challenge.get(), ref.webhook());
+        return Reply.noContent().withHeader("webhook-challenge-response", response);
+      }
+      if (method == Verification.SLACK && provided.isSlackCertificateCheck()) {
+        return Reply.text("");
+      }
       verify(ref.webhook(), provided);
       WebhookRef current = IncomingWebhooks.confirm(ref);
       if (!current.webhook().equals(ref.webhook())) {
         verify(current.webhook(), provided);
       }
       boolean isSlack = current.webhook().verification() == Verification.SLACK;
-      Optional<String> challenge = isSlack ? provided.slackChallenge() : Optional.empty();
-      if (challenge.isPresent()) {
-        return Reply.text(challenge.get());
+      Optional<String> echo = isSlack ? provided.slackChallenge() : Optional.empty();
+      if (echo.isPresent()) {
+        return Reply.text(echo.get());
       }
       IngestedJson result =
           publish(current, provided.toEvents(current.webhook()), request.memory().request());

@@ -29,7 +29,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -43,9 +42,6 @@ import org.jspecify.annotations.Nullable;
  * mapping names it. These two select the partition, in which a replay must be recognized.
  */
 final class ProviderRequest {
-  private static final Set<String> STANDARD_WEBHOOKS_HEADERS =
-      Set.of("webhook-id", "webhook-timestamp", "webhook-signature");
-
   private static final int MAX_FIELD_NAME_BYTES = 64;
 
   /** No JSON text starts like this. */
@@ -103,6 +99,15 @@ final class ProviderRequest {
         ? Optional.ofNullable(extract("/challenge", body()))
             .map(text -> UTF_8.decode(text).toString())
         : Optional.empty();
+  }
+
+  /**
+   * Returns whether this is the form with which Slack checks the certificate of a command's URL.
+   */
+  boolean isSlackCertificateCheck() {
+    return request.bodyLengthBytes() <= IncomingWebhookRoutes.MAX_HANDSHAKE_BYTES
+        && isForm()
+        && ("&" + ISO_8859_1.decode(body()) + "&").contains("&ssl_check=1&");
   }
 
   private List<Event> parse(Verification method) {
@@ -260,11 +265,15 @@ final class ProviderRequest {
     return value.map(text -> text.getBytes(UTF_8));
   }
 
-  /** Returns a header. Svix sends those of Standard Webhooks with its own prefix. */
-  private Optional<String> header(String name) {
+  /**
+   * Returns a header. Svix sends those of Standard Webhooks with its own prefix, and Shopify's
+   * Events have no {@code X-}.
+   */
+  Optional<String> header(String name) {
     String value = request.headers().list(name);
-    if (value.isEmpty() && STANDARD_WEBHOOKS_HEADERS.contains(name)) {
-      value = request.headers().list(name.replace("webhook-", "svix-"));
+    if (value.isEmpty()) {
+      String alias = name.replaceFirst("^webhook-(?=(id|timestamp|signature)$)", "svix-");
+      value = request.headers().list(alias.replaceFirst("^x-shopify-", "shopify-"));
     }
     return value.isEmpty() ? Optional.empty() : Optional.of(value);
   }
