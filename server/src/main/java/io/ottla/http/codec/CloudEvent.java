@@ -32,6 +32,10 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
   static final String CONTENT_TYPE = "datacontenttype";
   static final int MAX_ATTRIBUTES = 64;
 
+  /** ISO 8601 also allows times without seconds, shorter or longer offsets, and longer years. */
+  private static final Pattern RFC_3339 =
+      Pattern.compile("(?i)\\d{4}-.{5}T\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?(Z|[+-]\\d\\d:\\d\\d)");
+
   /** The limit on names and values. Even percent-encoded, they fit in a webhook's headers. */
   private static final int MAX_ATTRIBUTE_BYTES = 4096;
 
@@ -117,6 +121,7 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
         URI _ = new URI(value);
       } else if (name.equals("time")) {
         OffsetDateTime _ = OffsetDateTime.parse(value);
+        return RFC_3339.matcher(value).matches();
       }
       return true;
     } catch (URISyntaxException | DateTimeParseException e) {
