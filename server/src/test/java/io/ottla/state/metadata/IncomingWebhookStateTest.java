@@ -8,6 +8,7 @@ import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.IncomingWebhook.Verification;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -83,7 +84,8 @@ class IncomingWebhookStateTest {
                         "x-signature", IncomingWebhook.Encoding.BASE64)),
                 new IncomingWebhook.Secrets("new-secret", Optional.of("old-secret"), 5),
                 1000,
-                IncomingWebhook.Mapping.defaultFor(Verification.GITHUB)))
+                new IncomingWebhook.Mapping(
+                    Optional.of("body:sha256"), Optional.empty(), List.of("x-github-event"))))
         .filter(_ -> version > 0);
   }
 }

@@ -31,7 +31,7 @@ class ProviderRequestTest {
           Optional.empty(),
           Secrets.of("secret"),
           0,
-          Mapping.defaultFor(Verification.GITHUB));
+          new Mapping(Optional.of(Mapping.BODY_HASH), Optional.empty(), List.of()));
 
   /** The bodies of concurrent requests can fill the pool, and GitHub does not retry. */
   @Test
