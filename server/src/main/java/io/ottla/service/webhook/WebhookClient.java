@@ -16,8 +16,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +26,7 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.HttpHeaders;
+import org.eclipse.jetty.http.HttpDateTime;
 
 /**
  * Sends webhook requests, and reuses their connections. Thread-safe.
@@ -120,18 +119,12 @@ public final class WebhookClient {
       return 0;
     }
     String value = header.getValue();
-    try {
-      // Unlike a long, a double does not overflow for a date in the far future.
-      double delayMs =
-          value.matches("\\d+")
-              ? Double.parseDouble(value) * 1000
-              : DateTimeFormatter.RFC_1123_DATE_TIME.parse(value, Instant::from).getEpochSecond()
-                      * 1000.0
-                  - (double) clock.millis();
-      return Math.clamp((long) delayMs, 0, Duration.ofDays(1).toMillis());
-    } catch (DateTimeParseException e) {
-      return 0;
-    }
+    // Unlike a long, a double does not overflow. A malformed date is parsed as -1.
+    double delayMs =
+        value.matches("\\d+")
+            ? Double.parseDouble(value) * 1000
+            : (double) HttpDateTime.parseToEpoch(value) - (double) clock.millis();
+    return Math.clamp((long) delayMs, 0, Duration.ofDays(1).toMillis());
   }
 
   /** One attempt to deliver a message. Used by the thread that posts it. */
