@@ -66,7 +66,7 @@ async function createResources(endpoint) {
   await request('/queue', { name: 'send-emails', topics: ['emails'], retry_backoff_ms: 600_000 });
   await request('/queue', { name: 'fulfilment', topics: ['orders'] });
   for (const customer of CUSTOMERS) {
-    const target = { url: `${endpoint}/hooks/${customer}`, filter: `key == "${customer}"` };
+    const target = { url: `${endpoint}/hooks/${customer}`, restricted: false, filter: `key == "${customer}"` };
     await request('/webhook', { name: `customer-${customer}`, topics: ['orders'], retry_backoff_ms: 500, ...target });
   }
   const versions = [

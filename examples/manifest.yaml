@@ -14,3 +14,4 @@ webhooks:
   - name: tracking
     topics: [shipments]
     url: http://127.0.0.1:9000/tracking
+    restricted: false

@@ -193,6 +193,7 @@ export interface WebhookSettings extends DeliverySettings {
   forward_headers?: string[];
   /** The endpoint's private certificate authority, in PEM format. */
   ca_certificate?: string;
+  /** Whether private addresses need `restricted_webhook_hosts`. Default: true, except with `--dev`. Only an operator can unset it. */
   restricted?: boolean;
 }
 

@@ -227,7 +227,7 @@ test('the Node client in a backend', async (suite) => {
 
   await it('tests a webhook, lists its attempts and resends events', async ({ t, ottla, name }) => {
     const url = await serve(t, (request, response) => response.end('thanks'));
-    await ottla.webhooks.create(name, { topics: [name], url });
+    await ottla.webhooks.create(name, { topics: [name], url, restricted: false });
     const attempts = () => collect(ottla.webhooks.attempts(name, { limit: 2 }));
     await fill(name, range(3));
     await until(async () => (await attempts()).length === 3);

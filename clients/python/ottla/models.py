@@ -258,6 +258,7 @@ class WebhookSettings(DeliverySettings, total=False):
     forward_headers: Sequence[str]
     #: The endpoint's private certificate authority, in PEM format.
     ca_certificate: str
+    #: Whether private addresses need `restricted_webhook_hosts`. Default: True, except with `--dev`. Only an operator can unset it.
     restricted: bool
 
 

@@ -172,7 +172,8 @@ class JobsAndWebhooksIT {
       endpoint.stub("POST /ok", 200, "thanks").stub("POST /bad", 400, "first\nsecond");
       assertThat(
               run(
-                  "webhook create hook hooked --filter key=='ada' -H X-Key=s3cret --endpoint "
+                  "webhook create hook hooked --no-restricted --filter key=='ada' -H X-Key=s3cret"
+                      + " --endpoint "
                       + endpoint.url()
                       + "/ok"))
           .contains("whsec_");

@@ -21,8 +21,8 @@ const STARTS = [
   { value: 'latest', label: 'The next new event' },
 ];
 const ADDRESS_RULES = [
-  { value: 'false', label: 'All that operators may use' },
   { value: 'true', label: 'Restricted: public HTTPS endpoints' },
+  { value: 'false', label: 'Not restricted: your own endpoint' },
 ];
 
 /** Returns the first segment of the API path and of the route of a queue or webhook. */
@@ -52,7 +52,12 @@ function endpointFields(isNew) {
       label: 'CA certificate',
       input: { rows: 2, hint: 'In PEM format, for an endpoint with a private certificate authority.' },
     },
-    canOperate() && { name: 'restricted', label: 'Allowed addresses', parse: (text) => text === 'true', input: { options: ADDRESS_RULES } },
+    canOperate() && {
+      name: 'restricted',
+      label: 'Allowed addresses',
+      parse: (text) => text === 'true',
+      input: { options: isNew ? [{ value: '', label: 'Default: restricted, except with --dev' }, ...ADDRESS_RULES] : ADDRESS_RULES },
+    },
   ].filter(Boolean);
 }
 
@@ -124,7 +129,7 @@ export function createCommand(resource, nameFields) {
     title: `Create a ${resource}`,
     submitLabel: 'Create',
     fields: [...nameFields, ...settingFields(resource, null)],
-    values: { order: 'none', restricted: false, from: resource === 'webhook' ? 'latest' : 'earliest' }, // the server's defaults
+    values: { order: 'none', from: resource === 'webhook' ? 'latest' : 'earliest' }, // the server's defaults
     perform: async (settings) => {
       const created = await sendJson('POST', pathOf(resource), settings);
       navigate([resource, created.cluster, created.name]);

@@ -110,7 +110,8 @@ class ReplayEqualityTest {
             .formatted(name));
     post(
         "/webhook",
-        "{'name':'%s-hook','topics':['%1$s'],'url':'http://127.0.0.1:9','max_deliveries':1,'filter':'has(value.n) && value.n == 1'}"
+        ("{'name':'%s-hook','topics':['%1$s'],'restricted':false,'url':'http://127.0.0.1:9',"
+                + "'max_deliveries':1,'filter':'has(value.n) && value.n == 1'}")
             .formatted(name));
     String events =
         IntStream.range(0, 6)

@@ -113,7 +113,7 @@ class SurvivingClientsTest {
       server
           .post(
               "/webhook",
-              "{'name':'w','topics':['hooked'],'url':'http://127.0.0.1:%s'}"
+              "{'name':'w','topics':['hooked'],'restricted':false,'url':'http://127.0.0.1:%s'}"
                   .formatted(receiver.getAddress().getPort()))
           .expect(201);
       String time = backUp();

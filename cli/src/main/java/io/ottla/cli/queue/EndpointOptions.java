@@ -50,7 +50,8 @@ final class EndpointOptions {
       negatable = true,
       description =
           "Treat the endpoint as untrusted, so that neither loopback addresses nor webhook_hosts"
-              + " are allowed. Use this for a customer's URL.")
+              + " are allowed. Default for a new webhook, unless the server runs with --dev. Use"
+              + " --no-restricted for an endpoint of your own.")
   private @Nullable Boolean restricted;
 
   /** Returns the settings with the options that were given. */

@@ -106,7 +106,9 @@ class AppearanceIT {
     console.post("/queue", "{'name':'by-network','topics':['quakes'],'order':'key'}", 201);
     console.post("/queue/by-network/take", "{'wait_ms':20000}", 200);
     console.post(
-        "/webhook", "{'name':'alarms','topics':['quakes'],'url':'http://127.0.0.1:1'}", 201);
+        "/webhook",
+        "{'name':'alarms','topics':['quakes'],'restricted':false,'url':'http://127.0.0.1:1'}",
+        201);
     console.post("/webhook/alarms/test", "{}", 200);
     console.post(
         "/incoming-webhook",

@@ -124,7 +124,10 @@ class BesideKafkaClientsIT {
             .asString();
     console.createTopic("orders");
     console.createTopic("quiet");
-    console.post("/webhook", "{'name':'out','topics':['quiet'],'url':'http://127.0.0.1:1/'}", 201);
+    console.post(
+        "/webhook",
+        "{'name':'out','topics':['quiet'],'restricted':false,'url':'http://127.0.0.1:1/'}",
+        201);
     console.post(
         "/incoming-webhook",
         "{'name':'in','topic':'quiet','verification':'gitlab','secret':'twenty-characters-long'}",

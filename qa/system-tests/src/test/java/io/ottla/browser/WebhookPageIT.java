@@ -55,7 +55,7 @@ class WebhookPageIT {
   private static void createWebhook(String name, String topic, int status) throws Exception {
     console.post(
         "/webhook",
-        "{'name':'%s','topics':['%s'],'url':'%s','max_deliveries':1}"
+        "{'name':'%s','topics':['%s'],'restricted':false,'url':'%s','max_deliveries':1}"
             .formatted(name, topic, urlReturning(status)),
         201);
   }
@@ -70,6 +70,9 @@ class WebhookPageIT {
     console.field("Topics").fill("invoices");
     console.text("Advanced settings").click();
     console.field("Custom headers").fill("X-Tenant: a:b");
+    console.click("Create");
+    assertThat(console.dialog()).containsText("an operator can set restricted to false");
+    console.field("Allowed addresses").selectOption("false");
     console.click("Create");
     assertThat(console.status()).hasText("Healthy");
     assertThat(console.text(urlReturning(200))).isVisible();
@@ -126,7 +129,7 @@ class WebhookPageIT {
   void unreachableEndpointIsShownAsDown() throws Exception {
     console.post(
         "/webhook",
-        "{'name':'unreachable','topics':['quakes'],'from':'earliest','url':'http://127.0.0.1:1'}",
+        "{'name':'unreachable','topics':['quakes'],'from':'earliest','restricted':false,'url':'http://127.0.0.1:1'}",
         201);
 
     console.open("queue/c1/unreachable");

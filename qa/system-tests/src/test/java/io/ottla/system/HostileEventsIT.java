@@ -599,7 +599,9 @@ class HostileEventsIT {
   private String createWebhook(String topic, boolean isFiltered) throws Exception {
     ObjectNode webhook = subscription(topic);
     String name = webhook.get("name").asString();
-    webhook.put("url", "http://127.0.0.1:" + endpoint.getAddress().getPort() + "/" + name);
+    webhook
+        .put("restricted", false)
+        .put("url", "http://127.0.0.1:" + endpoint.getAddress().getPort() + "/" + name);
     api.post("/webhook", isFiltered ? webhook.put("filter", FILTER) : webhook).expect(201);
     return name;
   }

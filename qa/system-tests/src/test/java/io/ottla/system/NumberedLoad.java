@@ -83,7 +83,7 @@ final class NumberedLoad implements AutoCloseable {
     create("/queue", "{'name':'q','topics':['t']}");
     create(
         "/webhook",
-        "{'name':'w','topics':['t'],'url':'http://127.0.0.1:"
+        "{'name':'w','topics':['t'],'restricted':false,'url':'http://127.0.0.1:"
             + webhookEndpoint.getAddress().getPort()
             + "'}");
     IntStream.range(0, PARTITIONS)

@@ -55,7 +55,8 @@ public final class Incidents {
     endpoint.stub("POST /", 200, "");
     createTopic(api, "payments");
     String url = endpoint.url() + "/";
-    api.post("/webhook", queueOf("partner", "payments").put("url", url)).expect(201);
+    api.post("/webhook", queueOf("partner", "payments").put("restricted", false).put("url", url))
+        .expect(201);
     createTopic(api, "orders");
     api.post("/queue", queueOf("shipping", "orders")).expect(201);
     for (int i = 0; i < RETRIES; i++) {

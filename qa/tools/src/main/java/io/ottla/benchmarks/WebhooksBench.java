@@ -146,6 +146,7 @@ final class WebhooksBench implements Callable<Integer> {
       ObjectNode webhook =
           Api.object()
               .put("name", key)
+              .put("restricted", false)
               .put("url", (usesTls ? "https" : "http") + "://127.0.0.1:" + port + "/" + key)
               .put("ca_certificate", authority)
               .put("filter", "key == '" + key + "'");

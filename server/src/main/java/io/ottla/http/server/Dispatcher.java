@@ -46,6 +46,7 @@ import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.webhook.Webhooks;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -459,6 +460,7 @@ final class Dispatcher {
     RequestHeaders headers = request.headers();
     Optional<String> corsOrigin;
     try {
+      headers.first(Webhooks.CLUSTER_ID_HEADER).ifPresent(this::rejectOwnWebhook);
       corsOrigin =
           client.connection().isForwarded()
               ? hostCheck.corsOrigin(request.host(), headers)
@@ -469,6 +471,13 @@ final class Dispatcher {
     corsOrigin.ifPresent(origin -> exchange.corsHeaders = CrossOrigin.headers(origin, headers));
     Reply reply = exchange.audit.call(() -> route(request, client, exchange));
     return RequestErrors.suppressLoginDialog(reply, headers).withHeaders(exchange.corsHeaders);
+  }
+
+  private void rejectOwnWebhook(String senderId) {
+    if (router.clusters().stream().anyMatch(cluster -> cluster.id().toString().equals(senderId))) {
+      throw new ServiceException(
+          ErrorCode.FORBIDDEN_ORIGIN, "Ottla accepts no requests from its own webhooks.");
+    }
   }
 
   private Reply route(RequestHead request, MonitoredClient client, Exchange exchange) {

@@ -176,7 +176,6 @@ public final class ManifestFields {
     fields.remove("filter", "");
     fields.remove(HEADERS, Map.of());
     fields.remove("forward_headers", List.of());
-    fields.remove("restricted", false);
     fields.remove("owner", Owner.ANONYMOUS.id());
     return fields;
   }

@@ -4,9 +4,11 @@ import io.ottla.platform.http.ForwardProxy;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntFunction;
 
 /**
  * Restricts the addresses that webhooks may connect to, to prevent server-side request forgery
@@ -18,13 +20,16 @@ import java.util.Optional;
  * @param restrictedHosts the same for restricted webhooks, which have no other exemption. In both
  *     lists, an entry is {@code HOST} or {@code HOST:PORT}
  * @param proxy the proxy for public addresses. The others are reached directly
+ * @param ownHosts returns the hosts on which this deployment listens at a port. Nothing exempts
+ *     them
  */
 public record EndpointPolicy(
     boolean allowsLoopback,
     List<String> allowedHosts,
     List<String> restrictedHosts,
     Resolver resolver,
-    Optional<ForwardProxy> proxy) {
+    Optional<ForwardProxy> proxy,
+    IntFunction<List<String>> ownHosts) {
   /**
    * The networks in the IANA special-purpose address registries, plus Azure's platform address.
    * IPv6 addresses outside 2000::/3 are not public.
@@ -51,18 +56,25 @@ public record EndpointPolicy(
         new PlatformThreadResolver(InetAddress::getAllByName));
   }
 
-  /** Creates a policy without a proxy. */
+  /** Creates a policy without a proxy or own listeners. */
   public EndpointPolicy(
       boolean allowsLoopback,
       List<String> allowedHosts,
       List<String> restrictedHosts,
       Resolver resolver) {
-    this(allowsLoopback, allowedHosts, restrictedHosts, resolver, Optional.empty());
+    this(allowsLoopback, allowedHosts, restrictedHosts, resolver, Optional.empty(), _ -> List.of());
   }
 
   /** Returns a copy with another proxy. */
   public EndpointPolicy withProxy(Optional<ForwardProxy> newProxy) {
-    return new EndpointPolicy(allowsLoopback, allowedHosts, restrictedHosts, resolver, newProxy);
+    return new EndpointPolicy(
+        allowsLoopback, allowedHosts, restrictedHosts, resolver, newProxy, ownHosts);
+  }
+
+  /** Returns a copy with other {@link #ownHosts}. */
+  public EndpointPolicy withOwnHosts(IntFunction<List<String>> hosts) {
+    return new EndpointPolicy(
+        allowsLoopback, allowedHosts, restrictedHosts, resolver, proxy, hosts);
   }
 
   /** Returns the proxy through which an allowed address is reached, if any. */
@@ -79,6 +91,42 @@ public record EndpointPolicy(
   public List<InetAddress> resolveAndValidate(String endpointUrl, boolean isRestricted)
       throws IOException {
     EndpointAddress endpoint = EndpointAddress.parse(endpointUrl);
+    List<InetAddress> addresses = resolveAllowed(endpoint, isRestricted);
+    for (String host : ownHosts.apply(endpoint.port())) {
+      if (reachesListener(addresses, host)) {
+        throw new IOException("an endpoint must not be a listener of this Ottla deployment");
+      }
+    }
+    return addresses;
+  }
+
+  private boolean reachesListener(List<InetAddress> addresses, String host) throws IOException {
+    try {
+      for (InetAddress bound : resolver.resolve(host)) {
+        for (InetAddress address : addresses) {
+          boolean isWildcard = address.isAnyLocalAddress() || bound.isAnyLocalAddress();
+          // A listener on 127.0.0.1 also binds ::1.
+          if (address.equals(bound)
+              || (isWildcard && isLocal(address) && isLocal(bound))
+              || (bound.isLoopbackAddress() && address.equals(InetAddress.ofLiteral("::1")))) {
+            return true;
+          }
+        }
+      }
+    } catch (UnknownHostException e) {
+      // The name of a stopped node may have no address.
+    }
+    return false;
+  }
+
+  private static boolean isLocal(InetAddress address) throws IOException {
+    return address.isAnyLocalAddress()
+        || address.isLoopbackAddress()
+        || NetworkInterface.getByInetAddress(address) != null;
+  }
+
+  private List<InetAddress> resolveAllowed(EndpointAddress endpoint, boolean isRestricted)
+      throws IOException {
     if (endpoint.isIn(restrictedHosts) || (!isRestricted && endpoint.isIn(allowedHosts))) {
       return List.of(resolver.resolve(endpoint.host()));
     }
@@ -99,8 +147,12 @@ public record EndpointPolicy(
 
   private static IOException notAllowed(boolean isRestricted) {
     return new IOException(
-        "an endpoint must use https and resolve to a public address, unless its host is listed in the %s setting"
-            .formatted(isRestricted ? "restricted_webhook_hosts" : "webhook_hosts"));
+        "an endpoint must use https and resolve to a public address, unless its host is listed in"
+            + " the "
+            + (isRestricted
+                ? "restricted_webhook_hosts setting; for an endpoint of their own, an operator can"
+                    + " set restricted to false"
+                : "webhook_hosts setting"));
   }
 
   private static boolean isPublic(InetAddress address) {

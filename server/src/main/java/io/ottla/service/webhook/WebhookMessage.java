@@ -48,6 +48,7 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
   private static WebhookMessage of(QueueEvent event, Map<String, String> eventHeaders) {
     StoredRecord record = event.record();
     Map<String, String> headers = new HashMap<>(eventHeaders);
+    headers.put(Webhooks.CLUSTER_ID_HEADER, event.partition().cluster().id().toString());
     headers.put("ottla-topic", event.partition().topic().name());
     headers.put("ottla-partition", Integer.toString(event.partition().key().partition()));
     headers.put("ottla-offset", Long.toString(event.offset()));
@@ -78,10 +79,11 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
   }
 
   /** Returns a new test message. */
-  static WebhookMessage test() {
+  static WebhookMessage test(UUID clusterId) {
     return new WebhookMessage(
         "msg_test_" + UUID.randomUUID(),
-        Map.of("Content-Type", "application/json"),
+        Map.of(
+            "Content-Type", "application/json", Webhooks.CLUSTER_ID_HEADER, clusterId.toString()),
         "{\"type\":\"ottla.test\"}".getBytes(UTF_8));
   }
 

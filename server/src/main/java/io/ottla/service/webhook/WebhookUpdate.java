@@ -49,8 +49,13 @@ public record WebhookUpdate(
           .inField("restricted")
           .exception();
     }
-    return new WebhookUpdate(
-        url, secret, headers, forwardHeaders, caCertificate, Optional.of(true));
+    return restrictedByDefault(true);
+  }
+
+  /** Returns a copy that sets {@code restricted}, unless this update does. */
+  WebhookUpdate restrictedByDefault(boolean isRestricted) {
+    Optional<Boolean> value = Optional.of(restricted.orElse(isRestricted));
+    return new WebhookUpdate(url, secret, headers, forwardHeaders, caCertificate, value);
   }
 
   /** Returns whether any setting other than the secret is given. */
@@ -74,7 +79,7 @@ public record WebhookUpdate(
    * Returns the updated webhook.
    *
    * @param existing empty to create a webhook, which requires a URL, and generates a secret unless
-   *     one is given
+   *     one is given. Store a new webhook as {@link Webhooks#validate} returns it
    */
   public Webhook applyTo(Optional<Webhook> existing) {
     long nowMs = System.currentTimeMillis();

@@ -58,11 +58,15 @@ final class EmbeddedDeployment implements AutoCloseable {
     server.serve(services);
   }
 
-  /** Starts services in which neither a scan nor a webhook request reaches its time limit. */
+  /**
+   * Starts services in which neither a scan nor a webhook request reaches its time limit. Even a
+   * restricted webhook may call 127.0.0.1.
+   */
   static Services startServices(
       Deployment deployment, InstantSource clock, Map<String, Filter> namedFilters) {
     var webhookClient =
-        TestWebhookClients.of(new EndpointPolicy(true, List.of(), List.of()), HangTimeout.DURATION);
+        TestWebhookClients.of(
+            new EndpointPolicy(true, List.of(), List.of("127.0.0.1")), HangTimeout.DURATION);
     return Services.of(deployment, clock, webhookClient, namedFilters, HangTimeout.DURATION);
   }
 

@@ -114,7 +114,8 @@ class WebhookLookupsTest {
 
   private Api.Response create(String owner, String host) {
     String body =
-        "{'name':'%s','topics':['t'],'url':'http://%s:1','max_deliveries':1}".formatted(host, host);
+        "{'name':'%s','topics':['t'],'url':'http://%s:1','restricted':false,'max_deliveries':1}"
+            .formatted(host, host);
     return post(owner, "/webhook", body);
   }
 

@@ -396,6 +396,8 @@ class WebhooksTest {
             "'ca_certificate':'text'")) {
       send("PATCH", "/webhook/$", "{" + setting + "}").invalid(setting.split("'", -1)[1]);
     }
+    send("PATCH", "/webhook/$", "{'url':'http://localhost:1'}").invalid("url");
+    send("PATCH", "/webhook/$", "{'url':'http://localhost:1','restricted':false}").ok(200);
     send("PATCH", "/webhook/$", "{'restricted':true}").invalid("url");
   }
 

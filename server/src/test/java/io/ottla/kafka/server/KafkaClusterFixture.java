@@ -37,7 +37,8 @@ final class KafkaClusterFixture implements AutoCloseable {
             deployment,
             InstantSource.system(),
             new WebhookClient(
-                new EndpointPolicy(true, List.of(), List.of()), InstantSource.system()),
+                new EndpointPolicy(true, List.of(), List.of("127.0.0.1:1", "127.0.0.1:9")),
+                InstantSource.system()),
             Map.of(
                 "mine",
                 ServiceResult.of(() -> Filter.compileForGrant("key == auth.sub"))

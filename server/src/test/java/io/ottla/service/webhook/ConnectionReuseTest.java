@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ServerSocketFactory;
@@ -116,7 +117,8 @@ class ConnectionReuseTest {
     var noWait = TestWebhookClients.of(policy, HangTimeout.DURATION, Duration.ZERO);
     endpoint.respond("HTTP/1.1 200 OK|Content-Length: 9||part");
 
-    assertThat(noWait.post(webhook, WebhookMessage.test()).attempt().status()).isEqualTo(200);
+    assertThat(noWait.post(webhook, WebhookMessage.test(new UUID(0, 1))).attempt().status())
+        .isEqualTo(200);
     await().until(endpoint.connections.getFirst()::isClosed);
   }
 

@@ -3,6 +3,7 @@ package io.ottla.service.webhook;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ErrorCode;
@@ -15,9 +16,11 @@ import io.ottla.state.metadata.Webhook;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
@@ -86,6 +90,73 @@ class WebhookClientTest {
         .hasMessageContaining("must use https");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.1, 127.0.0.1, true",
+    "127.0.0.1, 2130706433, true",
+    "127.0.0.1, alias.example, true",
+    "127.0.0.1, [::1], true",
+    "127.0.0.1, [::ffff:127.0.0.1], true",
+    "127.0.0.1, 0.0.0.0, true",
+    "127.0.0.1, [::], true",
+    "127.0.0.1, 127.0.0.2, false",
+    "0.0.0.0, 127.9.0.1, true",
+    "0.0.0.0, [::1], true",
+    "::, 127.0.0.1, true",
+    "0.0.0.0, 203.0.113.1, false",
+    "203.0.113.1, alias.example, true",
+    "203.0.113.1, 0.0.0.0, false",
+    "alias.example, 203.0.113.1, true",
+    "gone.example, 127.0.0.1, false"
+  })
+  void exemptHostIsRefusedIfItReachesAnOwnListener(String bound, String host, boolean isRefused)
+      throws IOException {
+    EndpointPolicy policy = policyWithListener(bound, host);
+
+    Throwable failure = catchThrowable(() -> policy.resolveAndValidate("http://" + host, false));
+
+    if (isRefused) {
+      assertThat(failure).hasMessageContaining("listener of this Ottla deployment");
+    } else {
+      assertThat(failure).isNull();
+    }
+    assertThat(policy.resolveAndValidate("http://" + host + ":81", false)).isNotEmpty();
+  }
+
+  @Test
+  void wildcardListenerHasTheAddressOfEveryInterface() throws IOException {
+    for (InetAddress address :
+        NetworkInterface.networkInterfaces().flatMap(NetworkInterface::inetAddresses).toList()) {
+      EndpointPolicy policy =
+          new EndpointPolicy(
+                  false,
+                  List.of("machine"),
+                  List.of(),
+                  host ->
+                      new InetAddress[] {
+                        host.equals("machine") ? address : InetAddress.ofLiteral(host)
+                      })
+              .withOwnHosts(_ -> List.of("0.0.0.0"));
+
+      assertThatThrownBy(() -> policy.resolveAndValidate("http://machine", false))
+          .hasMessageContaining("listener of this Ottla deployment");
+    }
+  }
+
+  /** Returns a policy for a deployment that listens on port 80. It looks up no names. */
+  private static EndpointPolicy policyWithListener(String bound, String exemptHost) {
+    EndpointPolicy.Resolver resolver =
+        host ->
+            switch (host) {
+              case "gone.example" -> throw new UnknownHostException(host);
+              case "alias.example" ->
+                  new InetAddress[] {InetAddress.ofLiteral("203.0.113.1"), LOOPBACK};
+              default -> new InetAddress[] {InetAddress.ofLiteral(host)};
+            };
+    return new EndpointPolicy(true, List.of(), List.of(exemptHost), resolver)
+        .withOwnHosts(port -> port == 80 ? List.of(bound) : List.of());
+  }
+
   @Test
   void rejectsDnsRebindingToInternalAddress() throws IOException {
     List<InetAddress> addresses = new ArrayList<>(List.of(InetAddress.ofLiteral("8.8.8.8")));
@@ -125,7 +196,11 @@ class WebhookClientTest {
           HTTP/1.1 103 Hints||HTTP/1.1 204||                           ~ 204 ~ 0
           HTTP/1.0 429 Slow|retry-after: 7||                           ~ 429 ~ 7000
           HTTP/1.1 503 No|Retry-After: Fri, 1 Jan 2100 00:00:00 GMT||  ~ 503 ~ 86400000
-          HTTP/1.1 503 No|Retry-After: 1 Jan 999999999 00:00:00 GMT||  ~ 503 ~ 86400000
+          HTTP/1.1 503 No|Retry-After: Sunday, 01-Jan-68 00:00:00 GMT|| ~ 503 ~ 86400000
+          HTTP/1.1 503 No|Retry-After: Fri Jan  1 00:00:00 2100||      ~ 503 ~ 86400000
+          HTTP/1.1 503 No|Retry-After: Sun Nov  6 08:49:37 1994||      ~ 503 ~ 0
+          HTTP/1.1 503 No|Retry-After: 31 Dec 9999 23:59:59 GMT||      ~ 503 ~ 86400000
+          HTTP/1.1 503 No|Retry-After: 1 Jan 999999999 00:00:00 GMT||  ~ 503 ~ 0
           HTTP/1.1 503 No|Retry-After: 99999999999999999999||          ~ 503 ~ 86400000
           HTTP/1.1 503 No|Retry-After: soon||                          ~ 503 ~ 0
           HTTP/1.1 200 OK|Spaced : x||                                 ~ 200 ~ 0
@@ -253,7 +328,7 @@ class WebhookClientTest {
           TestWebhookClients.of(LOOPBACK_POLICY, HangTimeout.DURATION, HangTimeout.DURATION);
       var webhook = new Webhook("http://shop.example:" + server.getLocalPort(), SECRETS, 0);
 
-      Exchange exchange = client.post(webhook, WebhookMessage.test());
+      Exchange exchange = client.post(webhook, WebhookMessage.test(new UUID(0, 1)));
 
       assertThat(exchange.attempt().status()).isEqualTo(400);
       assertThat(exchange.response()).isEqualTo(expected.replace("*", longest));
@@ -271,7 +346,7 @@ class WebhookClientTest {
 
     assertThat(
             new WebhookClient(policy, InstantSource.system())
-                .post(webhook, WebhookMessage.test())
+                .post(webhook, WebhookMessage.test(new UUID(0, 1)))
                 .attempt()
                 .detail())
         .startsWith("an endpoint must use https");
@@ -331,7 +406,7 @@ class WebhookClientTest {
   private static DeliveryAttempt postTrusting(String authority, String url) {
     var webhook = new Webhook(url, SECRETS, 0, Map.of(), List.of(), Optional.of(authority), false);
     return new WebhookClient(LOOPBACK_POLICY, InstantSource.system())
-        .post(webhook, WebhookMessage.test())
+        .post(webhook, WebhookMessage.test(new UUID(0, 1)))
         .attempt();
   }
 }

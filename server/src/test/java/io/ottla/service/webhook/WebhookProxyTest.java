@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import javax.net.ServerSocketFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -111,6 +112,6 @@ class WebhookProxyTest {
 
   private DeliveryAttempt post(String url) {
     var webhook = new Webhook(url, List.of(SigningSecrets.generate()), 0);
-    return client.post(webhook, WebhookMessage.test()).attempt();
+    return client.post(webhook, WebhookMessage.test(new UUID(0, 1))).attempt();
   }
 }

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param secret the signing secret; null unless the caller manages the webhook
  * @param headers the custom request headers; empty unless the caller manages the webhook
  * @param forwardHeaders the names of the event headers that are sent too
- * @param restricted whether the endpoint rules for non-operators apply
+ * @param restricted whether the URL is untrusted, so that only {@code restricted_webhook_hosts}
+ *     allows a private address
  * @param loggedAttempts the number of attempts in the log
  * @param successRate the share of them that succeeded, from 0 to 1; null if there are none
  * @param lastAttempt the latest attempt, or null

@@ -24,7 +24,12 @@ import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.system.SharedServer;
+import io.ottla.testkit.FakeServer;
 import io.ottla.testkit.HangTimeout;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -97,30 +102,51 @@ class BackendClientIT {
   }
 
   @Test
-  void webhookDeliversToIncomingWebhook() {
-    var webhooks = admin.webhooks("c1");
-    var incoming = admin.incomingWebhooks("c1");
-    String secret = "whsec_" + "A".repeat(32);
-    String path = incoming.create(name, name, "standard_webhooks", secret, Settings.NONE).path();
-    // The copies have no key, so the filter keeps them from being sent again.
-    var settings = Settings.NONE.with("secret", secret).with("filter", "key == 'k'");
-    var webhook =
-        webhooks.create(name, List.of(name), SERVER.url().resolve(path).toString(), settings);
-    var succeeded = Settings.NONE.with("outcome", "succeeded");
+  void incomingWebhookAcceptsTheSignatureOfAWebhook() throws Exception {
+    try (var endpoint = FakeServer.start()) {
+      var webhooks = admin.webhooks("c1");
+      var incoming = admin.incomingWebhooks("c1");
+      String secret = "whsec_" + "A".repeat(32);
+      String path = incoming.create(name, name, "standard_webhooks", secret, Settings.NONE).path();
+      // The copies have no key, so the filter keeps them from being sent again.
+      var settings = Settings.NONE.with("secret", secret).with("filter", "key == 'k'");
+      var webhook =
+          webhooks.create(
+              name, List.of(name), endpoint.url() + "/", settings.with("restricted", false));
+      endpoint.stub("POST /", 200, "").stub("POST /", 404, "");
+      var succeeded = Settings.NONE.with("outcome", "succeeded");
 
-    publish("7");
-    await().until(() -> !webhooks.attempts(name, succeeded, 1, null).items().isEmpty());
+      publish("7");
+      await().until(() -> !webhooks.attempts(name, succeeded, 1, null).items().isEmpty());
+      relayFirstRequest(endpoint, path);
 
-    assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly("7", "7");
-    assertThat(webhook.toString()).doesNotContain(secret);
-    assertThat(webhooks.list(Settings.NONE.with("topic", name), 10, null).items()).hasSize(1);
-    assertThat(incoming.list(name)).hasSize(1);
-    webhooks.alter(name, Settings.NONE.with("paused", true));
-    assertThat(webhooks.resend(name, null, 0, 0)).isEqualTo(new ResentEvents(1, 0));
-    assertThat(webhooks.resend(name, null, Instant.EPOCH, null)).isEqualTo(new ResentEvents(0, 1));
-    incoming.delete(name);
-    assertThat(webhooks.test(name).succeeded()).isFalse();
-    webhooks.delete(name, true);
+      assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly("7", "7");
+      assertThat(webhook.toString()).doesNotContain(secret);
+      assertThat(webhooks.list(Settings.NONE.with("topic", name), 10, null).items()).hasSize(1);
+      assertThat(incoming.list(name)).hasSize(1);
+      webhooks.alter(name, Settings.NONE.with("paused", true));
+      assertThat(webhooks.resend(name, null, 0, 0)).isEqualTo(new ResentEvents(1, 0));
+      assertThat(webhooks.resend(name, null, Instant.EPOCH, null))
+          .isEqualTo(new ResentEvents(0, 1));
+      incoming.delete(name);
+      assertThat(webhooks.test(name).succeeded()).isFalse();
+      webhooks.delete(name, true);
+    }
+  }
+
+  /** Sends the body and signature that the endpoint received to a path of the server. */
+  private static void relayFirstRequest(FakeServer endpoint, String path)
+      throws IOException, InterruptedException {
+    var request =
+        HttpRequest.newBuilder(SERVER.url().resolve(path))
+            .POST(HttpRequest.BodyPublishers.ofString(endpoint.received().getFirst().body()));
+    for (String header : List.of("webhook-id", "webhook-timestamp", "webhook-signature")) {
+      request.header(header, endpoint.headers(header).getFirst());
+    }
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      assertThat(client.send(request.build(), BodyHandlers.discarding()).statusCode())
+          .isEqualTo(200);
+    }
   }
 
   @Test

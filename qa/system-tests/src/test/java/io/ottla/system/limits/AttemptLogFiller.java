@@ -34,6 +34,7 @@ record AttemptLogFiller(Api admin, HttpServer endpoint, Semaphore requests)
       ObjectNode webhook =
           Api.object()
               .put("name", name)
+              .put("restricted", false)
               .put("url", "http://127.0.0.1:" + endpoint.getAddress().getPort());
       webhook.putArray("topics").add(TOPIC);
       server.admin().post("/webhook", webhook).expect(201);

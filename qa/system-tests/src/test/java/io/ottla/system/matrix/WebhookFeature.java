@@ -38,7 +38,7 @@ final class WebhookFeature extends Feature {
     endpoint.start();
     topic.publish("older");
     admin.ok(
-        "POST /webhook {'name':'%s','topics':['%s'],'url':'http://127.0.0.1:%d/'}"
+        "POST /webhook {'name':'%s','topics':['%s'],'restricted':false,'url':'http://127.0.0.1:%d/'}"
             .formatted(topic.name(), topic.name(), endpoint.getAddress().getPort()));
     topic.publish("delivered");
     assertHasPosted("delivered");

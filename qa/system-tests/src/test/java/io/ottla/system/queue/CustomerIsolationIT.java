@@ -142,6 +142,7 @@ class CustomerIsolationIT {
           "/webhook",
           orderedByKey(customer)
               .put("filter", "key == '" + customer + "'")
+              .put("restricted", false)
               .put("url", "http://127.0.0.1:" + endpointPort + "/" + customer));
     }
   }

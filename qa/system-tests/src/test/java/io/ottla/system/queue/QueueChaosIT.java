@@ -154,7 +154,7 @@ class QueueChaosIT {
       sendWithRetries(
           urls,
           "/webhook",
-          "{'name':'w','topics':['t'],'url':'http://127.0.0.1:"
+          "{'name':'w','topics':['t'],'restricted':false,'url':'http://127.0.0.1:"
               + endpoint.getAddress().getPort()
               + "'}");
       Future<Integer> publisher = executor.submit(() -> publish(urls));

@@ -141,6 +141,6 @@ enum Receiver {
     endpoint.start();
     workers.own(() -> endpoint.stop(1));
     String url = "http://" + host + ":" + endpoint.getAddress().getPort();
-    system.create("/webhook", name, Api.object().put("url", url));
+    system.create("/webhook", name, Api.object().put("restricted", false).put("url", url));
   }
 }

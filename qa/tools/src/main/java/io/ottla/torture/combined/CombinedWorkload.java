@@ -158,13 +158,18 @@ final class CombinedWorkload implements AutoCloseable {
       throws IOException, InterruptedException {
     String path = "/" + webhook.id();
     server.createContext(path, exchange -> receive(webhook, exchange));
-    deployment.create("/webhook", settings(webhook).put("url", urlOf(server, path)));
+    deployment.create(
+        "/webhook", settings(webhook).put("restricted", false).put("url", urlOf(server, path)));
   }
 
   private void startResends(HttpServer server) throws IOException, InterruptedException {
     String name = ResendClient.NAME;
     deployment.create("/topic", Api.object().put("name", name).put("partitions", 1));
-    ObjectNode webhook = Api.object().put("name", name).put("url", urlOf(server, "/" + name));
+    ObjectNode webhook =
+        Api.object()
+            .put("name", name)
+            .put("restricted", false)
+            .put("url", urlOf(server, "/" + name));
     webhook.putArray("topics").add(name);
     deployment.create("/webhook", webhook);
     startStandalone(name, context -> new ResendClient(context, server));

@@ -92,6 +92,13 @@ public record BrokersStatus(
     return new BrokersStatus(limits, unsized, proposedLimits);
   }
 
+  boolean reportsKafkaPort(int port) {
+    return clusters.values().stream()
+        .anyMatch(cluster ->
+            cluster.kafkaAddress().filter(address -> address.port() == port).isPresent()
+                || cluster.extraBindings().stream().anyMatch(binding -> binding.port() == port));
+  }
+
   public Optional<ClusterStatus> cluster(UUID id) {
     return Optional.ofNullable(clusters.get(id));
   }

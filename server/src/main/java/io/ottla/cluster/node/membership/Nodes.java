@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -393,6 +394,25 @@ public final class Nodes implements AutoCloseable {
   /** Returns the host in this node's peer address, without brackets. */
   public String peerHost() {
     return HostAndPort.fromString(config.peerAddress()).getHost();
+  }
+
+  /** Returns the hosts of the nodes that have this peer port, or report it for HTTP or Kafka. */
+  public List<String> hostsWithPort(int port) {
+    List<String> hosts = new ArrayList<>();
+    Stream.concat(
+            Stream.of(config.listenAddress()),
+            statusTracker.addressesIn(members.deploymentId()).stream())
+        .map(NodeConfig::parseAddress)
+        .filter(peer -> peer.getPort() == port)
+        .forEach(peer -> hosts.add(peer.getHostString()));
+    for (NodeStatus status : statusTracker.members().values()) {
+      // The advertised Kafka host may be a load balancer that also serves other programs.
+      NodeAddress http = NodeAddress.ofUrl(status.url());
+      if (http.port() == port || status.brokers().reportsKafkaPort(port)) {
+        hosts.add(http.host());
+      }
+    }
+    return hosts;
   }
 
   /** Returns this node's failure domain, or an empty string if none is configured. */

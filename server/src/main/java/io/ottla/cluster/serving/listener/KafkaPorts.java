@@ -166,6 +166,14 @@ public final class KafkaPorts {
     return List.copyOf(boundPorts.values());
   }
 
+  /** Returns whether the port is bound, for the primary or an extra listener. */
+  public boolean isBound(int port) {
+    return boundPorts.containsValue(port)
+        || boundPorts.keySet().stream()
+            .flatMap(broker -> extraBindings(broker).stream())
+            .anyMatch(binding -> binding.port() == port);
+  }
+
   /** Returns the port on which a broker listens; empty if it does not. */
   public OptionalInt portOf(int broker) {
     Integer port = boundPorts.get(broker);

@@ -18,6 +18,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
 import io.ottla.service.queue.QueuePosition;
@@ -178,6 +179,14 @@ public final class WebhookRoutes {
       throw fields.missing("url");
     }
     WebhookUpdate update = parseUpdate(fields).madeBy(request.permissions());
+    String name = fields.requiredText("name");
+    // Before the URL is checked, because the existing webhook may have exemptions that a new one
+    // lacks.
+    if (ServiceResult.of(() -> managedQueues(request).find(fields.text("cluster"), name))
+        .toOptional()
+        .isPresent()) {
+      throw new ServiceException(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
+    }
     Webhook webhook = services.webhooks().validate(update, Optional.empty());
     ServedQueue queue =
         QueueRoutes.create(

@@ -3708,7 +3708,7 @@ paths:
         content:
           application/json:
             schema: {$ref: '#/components/schemas/NewWebhook'}
-            example: {name: shop, topics: [liked], url: 'http://127.0.0.1:9/hook'}
+            example: {name: shop, topics: [liked], url: 'http://127.0.0.1:9/hook', restricted: false}
       responses:
         '201':
           description: The webhook with its secret
@@ -4049,12 +4049,19 @@ paths:
         Needs no token. The request is verified as the webhook's `verification` prescribes. The body, of any content type, becomes the value
         of one event. CloudEvents are stored as by `POST /events`, but the unsigned headers of a signed request select no key or id.
         The forms of GitHub and Slack are stored as JSON. Query parameters other than `cluster` are ignored.
+
+        Slack's `ssl_check` and the `webhook-challenge` of Standard Webhooks need no signature. They are answered, and not stored.
       parameters:
         - name: X-Hub-Signature-256
           in: header
           description: The signature for `github`. Each `verification` has its own header.
           schema: {type: string}
           example: sha256=079238a1a6a93c71df90bbbffc67872e744c85662aaca78b503707b1b0715e35
+        - name: X-GitHub-Delivery
+          in: header
+          description: The default id for `github`
+          schema: {type: string}
+          example: 72d3162e-cc78-11e3-81ab-4c9367dc0958
       requestBody:
         content:
           application/octet-stream:
@@ -4068,6 +4075,7 @@ paths:
               schema: {$ref: '#/components/schemas/Ingested'}
             text/plain:
               schema: {description: 'For `slack`: the challenge of a URL verification, and otherwise empty', type: string}
+        '204': {description: 'For `standard_webhooks`: the request has `webhook-challenge`, which the header `webhook-challenge-response` answers'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401':
           description: '`invalid_signature`: the signature or password is missing, wrong or too old'
@@ -6106,7 +6114,7 @@ components:
     Forbidden:
       description: |
         - `forbidden`: the principal lacks the required permission, or its JWT grants none.
-        - `forbidden_origin`: the request is cross-origin, or `Host` does not match this server.
+        - `forbidden_origin`: the request is cross-origin or from one of this server's webhooks, or `Host` does not match.
         - `internal_topic`: the operation is not allowed on an internal topic.
       content:
         application/problem+json:
@@ -6342,7 +6350,7 @@ components:
         Errors that any request can return:
 
         - 400 `bad_request`, `body_incomplete`, `invalid_request`: malformed HTTP, or an unknown field
-        - 403 `forbidden_origin`: the request is cross-origin, or `Host` does not match this server
+        - 403 `forbidden_origin`: the request is cross-origin or from one of this server's webhooks, or `Host` does not match
         - 404 `route_not_found`: unknown path
         - 405 `method_not_allowed`: `allow` lists the allowed methods
         - 408 `request_timeout`: the request was not received in time
@@ -8140,7 +8148,8 @@ components:
     IdFrom:
       description: >-
         The header or JSON Pointer that supplies the event's id, `body:sha256` for the hash of the body, or empty for none. The default
-        fits the `verification`. If this or `key_from` names an unsigned header, a captured request can be stored again.
+        is what a retry of the provider keeps; `hmac` and `password` have none. Without an id, or if this or `key_from` names an
+        unsigned header, a captured request can be stored again.
       type: [string, 'null']
     KeyFrom: {description: The header or JSON Pointer that supplies the event's key; empty for none, type: [string, 'null']}
     KeepHeaders: {description: Up to 20 request headers to store with the event, type: [array, 'null'], items: {type: string}}
@@ -8900,8 +8909,8 @@ components:
         ca_certificate: {description: PEM certificates to trust instead of the public CAs; empty for none, type: [string, 'null'], maxLength: 8192}
         restricted:
           description: |
-            Whether only the `restricted_webhook_hosts` setting exempts the URL from the SSRF rules. It becomes true when a caller
-            without the operator role sets the URL, headers or CA. Only an operator can set it to false.
+            Whether only the `restricted_webhook_hosts` setting exempts the URL from the SSRF rules. Default: `true`, or for an operator
+            of a server that runs with `--dev`, `false`. Only an operator can set it to false, for an endpoint of their own.
           type: boolean
         max_deliveries: {$ref: '#/components/schemas/MaxDeliveries'}
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
