@@ -115,7 +115,7 @@ test('the Node client in a backend', async (suite) => {
     const kinds = [
       [ottla.topics, {}, 'retention_ms', 86_400_000],
       [ottla.queues, { topics: [name], order: 'key' }, 'filter', 'key == "a"'],
-      [ottla.webhooks, { topics: [name], url: 'http://127.0.0.1:9/' }, 'paused', true],
+      [ottla.webhooks, { topics: [name], url: 'http://127.0.0.1:9/', restricted: false }, 'paused', true],
       [ottla.incomingWebhooks, { topic: name, verification: 'github', secret: 's'.repeat(20) }, 'key_from', '/user'],
     ];
     for (const [resources, settings, field, value] of kinds) {

@@ -62,6 +62,7 @@ class WebhookPageIT {
 
   @Test
   void createdWebhookShowsItsAttemptsAndResendsEvents() throws Exception {
+    console.allowFailedRequests();
     console.createTopic("invoices");
     console.open("webhooks");
     console.click("Create a webhook");

@@ -78,8 +78,8 @@ public record WebhookUpdate(
   /**
    * Returns the updated webhook.
    *
-   * @param existing empty to create a webhook, which requires a URL, and generates a secret unless
-   *     one is given. Store a new webhook as {@link Webhooks#validate} returns it
+   * @param existing empty to create a webhook, which requires a URL. By default, it is restricted
+   *     and gets a random secret
    */
   public Webhook applyTo(Optional<Webhook> existing) {
     long nowMs = System.currentTimeMillis();
@@ -95,7 +95,7 @@ public record WebhookUpdate(
             headers.orElse(current.headers()),
             forwardHeaders.orElse(current.forwardHeaders()),
             caCertificate.or(current::caCertificate).filter(pem -> !pem.isEmpty()),
-            restricted.orElse(current.restricted()));
+            restricted.orElse(existing.isEmpty() || current.restricted()));
     return secret.map(value -> SigningSecrets.rotate(updated, value, nowMs)).orElse(updated);
   }
 

@@ -187,7 +187,8 @@ public final class WebhookRoutes {
         .isPresent()) {
       throw new ServiceException(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
     }
-    Webhook webhook = services.webhooks().validate(update, Optional.empty());
+    Webhook webhook =
+        services.webhooks().validate(update, Optional.empty(), services.topics().isDev());
     ServedQueue queue =
         QueueRoutes.create(
             managedQueues(request), fields, Webhooks.DEFAULT_SETTINGS, Optional.of(webhook));
@@ -289,7 +290,7 @@ public final class WebhookRoutes {
     WebhookUpdate given = parseUpdate(fields).madeBy(request.permissions());
     WebhookUpdate update = generatesSecret ? given.withGeneratedSecret() : given;
     ServedQueue queue = find(request, fields, MANAGE_WEBHOOK);
-    services.webhooks().validate(update, queue.queue().webhook());
+    services.webhooks().validate(update, queue.queue().webhook(), services.topics().isDev());
     UnaryOperator<Queue> change =
         current ->
             current
