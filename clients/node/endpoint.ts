@@ -96,7 +96,8 @@ export class Endpoint {
 /** Returns the delay that a response asks for, in milliseconds, up to a minute. */
 export function retryAfterMs({ headers }: Reply): number {
   const value = headers['retry-after'] ?? '';
-  const delayMs = /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - Date.now();
+  // A date in the format of asctime ends with its year, and would be read as local time.
+  const delayMs = /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value.replace(/ \d{4}$/, '$& GMT')) - Date.now();
   return delayMs > 0 ? Math.min(delayMs, MAX_RETRY_AFTER_MS) : 0;
 }
 

@@ -113,6 +113,18 @@ describe('retries', () => {
     });
   }
 
+  it('Retry-After in the format of asctime is in UTC', async (t) => {
+    const zone = process.env.TZ;
+    t.after(() => (zone === undefined ? delete process.env.TZ : (process.env.TZ = zone)));
+    process.env.TZ = 'Asia/Tokyo';
+    const date = new Date(Date.now() + 60_000).toUTCString().replace(/, (\d+) (\w+) (\d+) (\S+) GMT/, ' $2 $1 $4 $3');
+    const busy = await startStub(t, () => problem(503, 'busy', true, { 'Retry-After': date }));
+
+    await assert.rejects(new Ottla(busy.url, { timeoutMs: 1000, warn() {} }).publish('t', { value: 1 }), { name: 'OttlaError' });
+
+    assert.equal(busy.requests.length, 1);
+  });
+
   it('Retry-After delays neither another URL nor the deadline', async (t) => {
     const busy = await startStub(t, () => problem(503, 'busy', true, { 'Retry-After': '60' }));
     const idle = await startStub(t, stored);

@@ -36,6 +36,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -270,7 +271,10 @@ final class Wiring {
         Services.of(
             deployment,
             deployment.clock(),
-            new WebhookClient(endpointPolicy(configuration), deployment.clock()),
+            new WebhookClient(
+                endpointPolicy(configuration)
+                    .withOwnHosts(port -> ownHosts(port, configuration, http, deployment)),
+                deployment.clock()),
             SecuritySetup.namedFilters(configuration));
     services
         .nodes()
@@ -315,6 +319,20 @@ final class Wiring {
             configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
             configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()))
         .withProxy(configuration.find(Settings.WEBHOOK_PROXY));
+  }
+
+  /** Returns the hosts on which this node or another one is known to listen at the port. */
+  private static List<String> ownHosts(
+      int port, Configuration configuration, HttpServer http, Deployment deployment) {
+    boolean isLocal =
+        port == http.port()
+            || port == configuration.get(Settings.INGEST_PORT).orElse(-1)
+            || deployment.onlineClusters().stream()
+                .anyMatch(cluster -> cluster.locator().ports().isBound(port));
+    List<String> hosts =
+        new ArrayList<>(isLocal ? List.of(configuration.get(Settings.HOST)) : List.of());
+    deployment.nodes().ifPresent(nodes -> hosts.addAll(nodes.hostsWithPort(port)));
+    return hosts;
   }
 
   /** Loads the native codecs in the background. Only requests that need a codec wait for it. */

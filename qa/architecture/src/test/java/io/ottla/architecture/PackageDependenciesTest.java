@@ -321,7 +321,7 @@ class PackageDependenciesTest {
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
     "org.postgresql, benchmarks",
-    "org.eclipse.jetty, http.wire http.proxy http.server",
+    "org.eclipse.jetty, http.wire http.proxy http.server service.webhook",
     "org.slf4j, platform.concurrent platform.net platform.time security storage.bucket"
         + " storage.catalog storage.index storage.log storage.record storage.segment replication"
         + " state.datagroup cluster service http kafka server",

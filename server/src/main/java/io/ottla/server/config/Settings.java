@@ -55,7 +55,7 @@ public final class Settings {
           "false",
           "Run like a single Kafka broker, for development and tests: the cluster main has one"
               + " broker and one partition per topic. Changes the defaults of create_cluster,"
-              + " kafka.auto_create_topics and insecure to true.");
+              + " kafka.auto_create_topics and insecure to true. New webhooks are not restricted.");
 
   public static final Setting<Boolean> CREATE_CLUSTER =
       define(
@@ -216,7 +216,7 @@ public final class Settings {
           "webhook_hosts",
           STABLE,
           ValueType.listOf(ValueType.text()),
-          "The hosts that webhooks may call without TLS or at a private address.");
+          "The hosts that unrestricted webhooks may call without TLS or at a private address.");
 
   public static final Setting<List<String>> RESTRICTED_WEBHOOK_HOSTS =
       defineOptional(

@@ -392,13 +392,13 @@ class OwnershipTest {
 
   @Test
   void webhookGrantReachesNeitherLoopbackNorForeignTopics() throws Exception {
-    String create = "POST /webhook {'name':'%s','topics':['%s'],'url':'http://127.0.0.1:1'}";
-    server.ok("root", create.formatted("customer-local", "extra"));
-    server.ok("root", create.formatted("customer-private", "private"));
+    String create = "POST /webhook {'name':'%s','topics':['%s'],'url':'http://127.0.0.1:2'%s}";
+    server.ok("root", create.formatted("customer-local", "extra", ",'restricted':false"));
+    server.ok("root", create.formatted("customer-private", "private", ",'restricted':false"));
 
     for (String request :
         List.of(
-            create.formatted("customer-3", "extra"),
+            create.formatted("customer-3", "extra", ""),
             "PATCH /webhook/customer-local {'url':'http://localhost:2'}",
             "PATCH /webhook/customer-local {'headers':{'a':'b'}}")) {
       assertThat(server.http("app", request).body()).contains("restricted_webhook_hosts");

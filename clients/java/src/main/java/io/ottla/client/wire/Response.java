@@ -5,11 +5,14 @@ import io.ottla.client.OttlaException;
 import java.net.http.HttpHeaders;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.DateTimeParseException;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -30,6 +33,15 @@ public record Response(
   static final String RETRY_AFTER_MS = "retry_after_ms";
 
   private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
+
+  /** The three formats of RFC 9110, section 5.6.7. */
+  private static final DateTimeFormatter HTTP_DATE =
+      new DateTimeFormatterBuilder()
+          .appendOptional(DateTimeFormatter.RFC_1123_DATE_TIME)
+          .appendPattern("[EEEE, dd-MMM-uu HH:mm:ss 'GMT'][EEE MMM ppd HH:mm:ss uuuu]")
+          .toFormatter(Locale.US)
+          .withZone(ZoneOffset.UTC);
+
   private static final int NO_CONTENT = 204;
   private static final int CONTENT_TOO_LARGE = 413;
 
@@ -44,8 +56,7 @@ public record Response(
       Duration delay =
           text.matches("\\d{1,18}")
               ? Duration.ofSeconds(Long.parseLong(text))
-              : Duration.between(
-                  now, ZonedDateTime.parse(text, DateTimeFormatter.RFC_1123_DATE_TIME));
+              : Duration.between(now, ZonedDateTime.parse(text, HTTP_DATE));
       if (delay.isNegative()) {
         return Duration.ZERO;
       }

@@ -33,6 +33,8 @@ class BackoffTest {
           86400                         | 60
           999999999999999999            | 60
           Sun, 03 Jan 2027 12:00:07 GMT | 7
+          Sunday, 03-Jan-27 12:00:07 GMT| 7
+          Sun Jan  3 12:00:07 2027      | 7
           Mon, 04 Jan 2027 12:00:00 GMT | 60
           Sat, 02 Jan 2027 12:00:00 GMT | 0
           Mon, x                        | 0
