@@ -6,17 +6,16 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.security.tls.TrustedAuthorities;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.util.Collection;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 
 /** Creates TLS socket factories that trust only a webhook's own CA certificates. Thread-safe. */
 final class PrivateAuthorities {
@@ -66,13 +65,10 @@ final class PrivateAuthorities {
     SSLSocketFactory factory = FACTORIES.getIfPresent(pem);
     if (factory == null) {
       try {
-        TrustManagerFactory trustManagers = TrustManagerFactory.getInstance("PKIX");
-        trustManagers.init(trustStore(pem));
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, trustManagers.getTrustManagers(), null);
+        SSLContext context = TrustedAuthorities.clientContext(parse(pem));
         context.getClientSessionContext().setSessionCacheSize(MAX_SESSIONS);
         factory = context.getSocketFactory();
-      } catch (GeneralSecurityException e) {
+      } catch (CertificateException e) {
         throw new IOException("the CA certificate cannot be used", e);
       }
       FACTORIES.put(pem, factory);
@@ -80,20 +76,15 @@ final class PrivateAuthorities {
     return factory;
   }
 
-  private static KeyStore trustStore(String pem) throws IOException, GeneralSecurityException {
+  private static Collection<? extends Certificate> parse(String pem) throws CertificateException {
     if (pem.length() > MAX_PEM_CHARS || OTHER_BLOCK.matcher(pem).find()) {
       throw new CertificateException("the text is too long, or has a block of another type");
     }
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
     var in = new ByteArrayInputStream(pem.strip().getBytes(UTF_8));
-    for (Certificate certificate :
-        CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-      store.setCertificateEntry("ca-" + store.size(), certificate);
-    }
-    if (store.size() == 0) {
+    var certificates = CertificateFactory.getInstance("X.509").generateCertificates(in);
+    if (certificates.isEmpty()) {
       throw new CertificateException("the text has no certificate");
     }
-    return store;
+    return certificates;
   }
 }
