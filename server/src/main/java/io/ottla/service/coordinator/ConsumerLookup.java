@@ -88,8 +88,10 @@ public final class ConsumerLookup {
 
   /** Consumer ids are easy to guess, so the error names neither the group nor the topics. */
   private static ServiceException forbidden(ConsumerRef consumerRef) {
-    String detail = "consumer %s belongs to another owner; create your own consumer";
-    return new ServiceException(ErrorCode.FORBIDDEN, detail.formatted(consumerRef.memberId()));
+    return new ServiceException(
+        ErrorCode.FORBIDDEN,
+        "consumer %s belongs to another owner; create your own consumer"
+            .formatted(consumerRef.memberId()));
   }
 
   /**
