@@ -143,6 +143,7 @@ public final class RecoverMain implements Callable<Integer> {
   }
 
   @Override
+  @SuppressWarnings("SystemConsoleNull") // Java 25 has no console without a terminal.
   public Integer call() {
     if (execute && mode != null && !isConfirmed) {
       Console terminal = System.console();

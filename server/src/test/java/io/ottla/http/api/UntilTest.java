@@ -40,9 +40,10 @@ class UntilTest {
   }
 
   private static void publish(String topic, int partition, long timestampMs, Object value) {
-    String event = "{'topic':'%s','partition':%d,'key':'k','timestamp':%d,'value':%s}";
-    api.post("/events", event.formatted(topic, partition, timestampMs, value).replace('\'', '"'))
-        .ok(201);
+    String event =
+        "{'topic':'%s','partition':%d,'key':'k','timestamp':%d,'value':%s}"
+            .formatted(topic, partition, timestampMs, value);
+    api.post("/events", event.replace('\'', '"')).ok(201);
   }
 
   /** Reads up to the first page that has no events and has not ended early. */

@@ -14,14 +14,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class GrantTest {
   private static final Owner ME = new Owner("token:me");
-  private static final Supplier<Optional<Owner>> FOREIGN =
-      () -> Optional.of(new Owner("token:other"));
+
+  private static Optional<Owner> foreignOwner() {
+    return Optional.of(new Owner("token:other"));
+  }
 
   private static boolean allows(String grant, Action action, String topic, String group) {
     Permissions permissions = Permissions.parse(grant);
     return group == null
         ? permissions.allows(action, Optional.of("c1"), Optional.of(topic))
-        : permissions.allowsInGroup(action, "c1", Optional.of(topic), group, FOREIGN);
+        : permissions.allowsInGroup(
+            action, "c1", Optional.of(topic), group, GrantTest::foreignOwner);
   }
 
   @ParameterizedTest
@@ -161,9 +164,11 @@ class GrantTest {
   @Test
   void produceGrantRestrictsTransactionalIds() {
     Permissions permissions = Permissions.parse("produce:c1/orders@shop-* consume:orders@billing");
-    assertThat(permissions.allowsTransactionalId("c1", "shop-1", FOREIGN)).isTrue();
-    assertThat(permissions.allowsTransactionalId("c2", "shop-1", FOREIGN)).isFalse();
-    assertThat(permissions.allowsTransactionalId("c1", "billing", FOREIGN)).isFalse();
+    assertThat(permissions.allowsTransactionalId("c1", "shop-1", GrantTest::foreignOwner)).isTrue();
+    assertThat(permissions.allowsTransactionalId("c2", "shop-1", GrantTest::foreignOwner))
+        .isFalse();
+    assertThat(permissions.allowsTransactionalId("c1", "billing", GrantTest::foreignOwner))
+        .isFalse();
   }
 
   @Test

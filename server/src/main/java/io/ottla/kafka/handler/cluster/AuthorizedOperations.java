@@ -41,7 +41,6 @@ final class AuthorizedOperations {
   static int onTopic(Permissions permissions, String cluster, String topic) {
     Optional<String> clusterName = Optional.of(cluster);
     Optional<String> topicName = Optional.of(topic);
-    Optional<String> any = Optional.empty();
     return bitsIf(
             permissions.allows(Action.DESCRIBE, clusterName, topicName),
             DESCRIBE | DESCRIBE_CONFIGS)

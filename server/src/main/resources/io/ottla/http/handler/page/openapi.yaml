@@ -8584,7 +8584,7 @@ components:
 
     RecentFailures:
       x-stability: experimental
-      description: The latest failed delivery for each of the last five distinct reasons, newest first
+      description: The latest failed delivery for each of the last five distinct reasons, newest first. Empty without `consume`
       type: array
       maxItems: 5
       items:
