@@ -177,7 +177,7 @@ class KafkaResourcesTest {
     listen(8 << 20, 100);
     assertSucceeds(8, largeCommit("g", TOPIC));
 
-    var response = connect().logIn("hog").call(5, fetchRepeatedly(1_000)).data();
+    var response = connect().logIn("operator").call(5, fetchRepeatedly(1_000)).data();
 
     assertThat(((OffsetFetchResponseData) response).topics().getFirst().partitions().size())
         .isEqualTo(1);
