@@ -135,7 +135,7 @@ class AccessIT {
     assertThat(console.button("Publish")).isVisible();
     createWebhook("internal");
     console.click("Sign out");
-    signIn(createToken("portal", "webhook:outbox@customer-* consume:outbox"));
+    signIn(createToken("portal", "webhook:outbox@customer-* consume:outbox@*"));
 
     assertThat(console.text("visible only to those who manage")).isVisible();
     assertThat(console.button("Edit")).hasCount(0);
