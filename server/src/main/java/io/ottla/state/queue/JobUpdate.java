@@ -78,8 +78,8 @@ final class JobUpdate {
 
   ChangeJobResult apply() {
     if (job.lease() != 0) {
-      state.recordFailure(job, QueueUpdate.LEASE_EXPIRED, view.nowMs);
-      state.history.add(JobHistory.Type.FAILED, job, view.nowMs, QueueUpdate.LEASE_EXPIRED);
+      state.recordFailure(job, FailedDeliveries.LEASE_EXPIRED, view.nowMs);
+      state.history.add(JobHistory.Type.FAILED, job, view.nowMs, FailedDeliveries.LEASE_EXPIRED);
     }
     state.rescheduled.remove(job.first(), job.end());
     if (command.isCancellation()) {

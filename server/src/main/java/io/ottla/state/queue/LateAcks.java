@@ -36,10 +36,7 @@ record LateAcks(QueueView view, AckAndTake command) {
         new DeliveryRange(range.first(), range.end(), range.deliveries(), view.nowMs, lease, "");
     // No take can withdraw, since the worker has received the events.
     view.state.leased.add(leased, TakeIds.of(0));
-    if (view.rules.timeLimitMs() > 0) {
-      view.state.leased.takeTimes.add(
-          DeliveryRange.unleased(range.first(), range.end(), 0, view.takenAtMs(range)));
-    }
+    view.state.leased.recordTakeTime(List.of(range), view.takenAtMs(range), view.rules);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import io.ottla.platform.codec.BinaryWriter;
 import io.ottla.platform.codec.StandardCodecs;
+import io.ottla.state.queue.QueueCommand.QueueRules;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -146,6 +147,20 @@ final class LeasedRangeSet {
   /** Returns the {@link TakeIds} of a range, which must lie within a single stored range. */
   int[] takeIdsOf(DeliveryRange range) {
     return Objects.requireNonNull(byDue.get(ceiling(range.first())));
+  }
+
+  boolean isHeldBy(DeliveryRange range, int takeId) {
+    return TakeIds.contains(takeIdsOf(range), takeId);
+  }
+
+  /** Records when some ranges were taken, if the rules have a time limit. */
+  void recordTakeTime(List<DeliveryRange> ranges, long takenAtMs, QueueRules rules) {
+    if (rules.timeLimitMs() > 0) {
+      takeTimes.addAll(
+          ranges.stream()
+              .map(range -> DeliveryRange.unleased(range.first(), range.end(), 0, takenAtMs))
+              .toList());
+    }
   }
 
   /** Returns the ranges of a lease, in offset order. */

@@ -420,6 +420,17 @@ public final class QueueView {
     return recorded.isEmpty() ? nowMs : recorded.getFirst().dueMs();
   }
 
+  /** Adds the {@link ExpiredLease} to a range that is still leased. */
+  DeliveryRange asExpired(DeliveryRange range) {
+    long takenAtMs = rules.timeLimitMs() == 0 ? 0 : takenAtMs(range);
+    return range.withExpiredLease(new ExpiredLease(range.lease(), takenAtMs));
+  }
+
+  /** Returns when a lease expires that begins or is renewed now. */
+  long leaseExpiryMs() {
+    return nowMs + rules.leaseMs();
+  }
+
   /** Returns when a leased range reaches the time limit, or {@link QueueState#NEVER}. */
   long deadlineMs(DeliveryRange range) {
     return rules.timeLimitMs() == 0 ? NEVER : takenAtMs(range) + rules.timeLimitMs();

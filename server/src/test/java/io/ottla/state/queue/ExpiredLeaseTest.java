@@ -75,7 +75,7 @@ class ExpiredLeaseTest {
     queue.advance(HOUR_MS);
 
     assertThat(takeAsWorker(0x2_0007)).isEmpty();
-    queue.advance(QueueUpdate.LATE_ACK_WAIT_MS);
+    queue.advance(Take.LATE_ACK_WAIT_MS);
     assertThat(takeAsWorker(0x3_0007)).hasSize(1);
     queue.advance(LEASE_MS);
 
@@ -101,7 +101,7 @@ class ExpiredLeaseTest {
     long fresh = queue.publish(0);
 
     assertThat(takeAll(501))
-        .hasSize(501 - QueueUpdate.MAX_SUSPECTS)
+        .hasSize(501 - Take.MAX_SUSPECTS)
         .anyMatch(range -> range.first() == fresh);
   }
 

@@ -73,19 +73,19 @@ class QueueModelTest {
       textBlock =
           """
           completeness ~ QueueUpdate ~ range -> undoDelivery(range, 0) ~ range -> {}
-          exclusion    ~ QueueUpdate ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
+          exclusion    ~ QueueView ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
           finality     ~ QueueUpdate ~ state.accepted += range.count() ~ undoDelivery(range, 0)
           ownership    ~ QueueUpdate ~ else if (range.lease() == ack.lease() ~ else if (true
-          deliveries   ~ QueueUpdate ~ range.deliveries() >= rules ~ range.deliveries() > rules
-          repetition   ~ QueueUpdate ~ repeatTake(); ~ ;
+          deliveries   ~ FailedDeliveries ~ range.deliveries() >= rules ~ range.deliveries() > rules
+          repetition   ~ Take ~ repeatTake(); ~ ;
           progress     ~ DeliveryCursor ~ return nextDue(index, endOffset, nowMs, maxEvents) ~ return null
-          fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ true
-          fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false
+          fairness     ~ Take ~ !state.lastTakeBeganWithRetry ~ true
+          fairness     ~ Take ~ !state.lastTakeBeganWithRetry ~ false
           isolation    ~ QueueView ~ hasSuspectInFlight() ? null ~ false ? null
           bounds       ~ QueueMemory ~ void enforceLimit() { ~ void enforceLimit() { if (true) return;
           replicas     ~ QueueState ~ state.failed = in.getLong(); ~ in.getLong();
           outcomes     ~ QueueUpdate ~ if (!command.isWithdrawal()) { ~ if (false) {
-          order        ~ QueueUpdate ~ = deliverLowest() ~ = delivered.isEmpty() ? deliverLowest() : deliverUntried()
+          order        ~ Take ~ = deliverLowest() ~ = delivered.isEmpty() ? deliverLowest() : deliverUntried()
           """)
   void modelDetectsSeededBug(
       String invariant, String type, String original, String mutation, @TempDir Path directory)

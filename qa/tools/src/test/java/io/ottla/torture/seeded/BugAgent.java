@@ -174,7 +174,7 @@ public final class BugAgent {
       case MAX_DELIVERIES_IGNORED ->
           advise(
               inst,
-              "io.ottla.state.queue.QueueUpdate",
+              "io.ottla.state.queue.FailedDeliveries",
               named("isExhausted"),
               Advices.ReturnFalse.class);
       case QUEUE_ORDER_IGNORED ->
