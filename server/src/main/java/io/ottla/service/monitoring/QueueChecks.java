@@ -12,7 +12,7 @@ import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.queue.ErrorGroup;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueActivity.LastSeen;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.queue.QueueActivity;
 import io.ottla.state.queue.QueueActivity.LastSeen;
 import io.ottla.state.queue.QueueActivity.Throughput;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;

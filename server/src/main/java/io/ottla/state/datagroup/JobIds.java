@@ -47,7 +47,7 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
     // Retention usually deletes only events that are older than all ids.
     if (ids.hasIdWithin(partition, first, end)) {
       markDiscardedOrExpired(
-          keyOf(partition), queues.jobsOfAllQueues(keyOf(partition), first, end));
+          keyOf(partition), queues.partitionJobs().within(keyOf(partition), first, end));
     }
   }
 
@@ -82,7 +82,7 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
       boolean replacesJob =
           original.jobLoss() == JobLoss.CANCELLED
               && original.timestampMs() != events.get(index).timestampMs()
-              && !queues.isUnfinishedInAnyQueue(keyOf(partition), original.offset());
+              && !queues.partitionJobs().isUnfinished(keyOf(partition), original.offset());
       if (!replacesJob && original.jobLoss() != JobLoss.EVENT_LOST) {
         remaining.put(index, original);
       }

@@ -45,7 +45,7 @@ public final class TrimPlanner {
 
   private static long firstOffsetToScan(LeaderReplica leader, PartitionReplica replica) {
     long pendingOffset =
-        leader.queues().lowestPendingOffset(replica.topicId(), replica.partition());
+        leader.queues().partitionJobs().lowestPendingOffset(replica.topicId(), replica.partition());
     return replica
         .log()
         .transactions()

@@ -7,7 +7,6 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueState.Failure;
-import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -45,7 +45,7 @@ public final class ScanView {
       boolean keepsFailing) {
     public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0, 0, false, false);
 
-    /** See {@link QueueState.QueueCounts#filterFails}. */
+    /** See {@link QueueCounts#filterFails}. */
     boolean filterFails(boolean hasMatchedAny) {
       return consecutiveErrors >= (hasEvaluatedAny ? FAILING_EVENTS : 1)
           || (keepsFailing && !hasMatchedAny && filterErrors >= FAILING_EVENTS);

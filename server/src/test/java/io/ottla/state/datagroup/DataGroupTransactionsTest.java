@@ -21,7 +21,7 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.Opens;
 import io.ottla.state.queue.QueueCommand;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.QueueView;
 import io.ottla.state.queue.RetryPolicy;

@@ -10,7 +10,6 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueResult.CancelErasedResult;
-import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;

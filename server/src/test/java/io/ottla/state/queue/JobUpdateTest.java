@@ -10,7 +10,6 @@ import io.ottla.state.queue.QueueActivity.Throughput;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.List;
 import java.util.Optional;

@@ -7,7 +7,6 @@ import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueResult.CancelErasedResult;
-import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;

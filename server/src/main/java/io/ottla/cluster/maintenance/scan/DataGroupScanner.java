@@ -193,6 +193,7 @@ final class DataGroupScanner {
           long remoteEndOffset = leader.reader().remoteEndOffset(topic.id(), partition.partition());
           leader
               .queues()
+              .partitionJobs()
               .noteUnreadable(
                   topic.id(), partition.partition(), remoteEndOffset, cluster.clock().wallMs());
           onFailure(topic.name(), partition, failure);

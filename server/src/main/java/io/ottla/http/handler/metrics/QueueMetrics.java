@@ -5,7 +5,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookState;
 import io.ottla.service.webhook.Webhooks;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

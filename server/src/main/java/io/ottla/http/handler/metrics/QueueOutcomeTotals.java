@@ -1,6 +1,6 @@
 package io.ottla.http.handler.metrics;
 
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -30,7 +30,7 @@ import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.queue.QueueActivity.LastSeen;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import io.ottla.state.queue.RetryPolicy;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookState;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

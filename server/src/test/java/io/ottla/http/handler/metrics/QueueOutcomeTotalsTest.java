@@ -2,7 +2,7 @@ package io.ottla.http.handler.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;

@@ -13,7 +13,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.QueueOrder;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.queue.QueueCounts;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
