@@ -8,7 +8,7 @@ import java.util.stream.LongStream;
 /**
  * Adds the events that earlier filters have skipped, and records that in the {@link FilterHistory}.
  * Once that is complete, it also returns up to {@value Resend#MAX_OFFSETS} of the {@link
- * QueueState#unmatched} jobs, to be scanned again. It adds no event twice if it is repeated, and
+ * LegacyState#unmatched} jobs, to be scanned again. It adds no event twice if it is repeated, and
  * has no effect if the queue has another filter by now.
  *
  * @param filter the queue's current filter, or the empty string if it has none
@@ -20,7 +20,7 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
   /**
    * What a request needs to know to compute this command.
    *
-   * @param unmatchedJobs the number of {@link QueueState#unmatched} jobs that await a backfill
+   * @param unmatchedJobs the number of {@link LegacyState#unmatched} jobs that await a backfill
    */
   public record Plan(String filter, FilterHistory history, long unmatchedJobs) {}
 
@@ -28,8 +28,9 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
   long countRanges(QueueState state) {
     int unmatched =
         state
+            .legacy
             .unmatched
-            .within(state.backfillUnmatchedFrom, QueueState.NEVER, Resend.MAX_OFFSETS)
+            .within(state.legacy.backfillUnmatchedFrom, QueueState.NEVER, Resend.MAX_OFFSETS)
             .size();
     return events.countRanges() + unmatched;
   }
@@ -39,7 +40,7 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
       return new ResendResult(0, 0);
     }
     ResendResult skipped = add(takeSkipped(state), state, index, startOffset, nowMs);
-    if (endOffset < state.filters.currentFrom()) {
+    if (endOffset < state.legacy.filters.currentFrom()) {
       // A later part may contain an unmatched job, which would then be added twice.
       return skipped;
     }
@@ -52,10 +53,10 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
   private static ResendResult add(
       List<Long> offsets, QueueState state, DueIndex index, long startOffset, long nowMs) {
     List<DeliveryRange> unmatched =
-        state.unmatched.extract(offsets.stream().mapToLong(Long::longValue).toArray());
+        state.legacy.unmatched.extract(offsets.stream().mapToLong(Long::longValue).toArray());
     state.rescheduled.addAll(unmatched.stream().filter(jobs -> jobs.dueMs() > nowMs).toList());
-    unmatched.forEach(jobs -> state.takenEarly.remove(jobs.first(), jobs.end()));
-    state.takenEarly.addAll(unmatched.stream().map(jobs -> jobs.withDueMs(0)).toList());
+    unmatched.forEach(jobs -> state.legacy.takenEarly.remove(jobs.first(), jobs.end()));
+    state.legacy.takenEarly.addAll(unmatched.stream().map(jobs -> jobs.withDueMs(0)).toList());
     ResendResult result = new Resend(offsets).applyTo(state, index, startOffset, nowMs);
     if (state.scan == null) {
       state.applyRescheduled(index);
@@ -64,12 +65,12 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
   }
 
   private List<Long> takeSkipped(QueueState state) {
-    long from = state.filters.backfillFrom(filter);
-    long end = Math.min(endOffset, state.filters.currentFrom());
+    long from = state.legacy.filters.backfillFrom(filter);
+    long end = Math.min(endOffset, state.legacy.filters.currentFrom());
     if (end <= from) {
       return List.of();
     }
-    state.filters = state.filters.afterBackfill(filter, end);
+    state.legacy.filters = state.legacy.filters.afterBackfill(filter, end);
     return events.offsets().stream()
         .filter(offset -> offset >= from && offset < end)
         .filter(offset -> !hasEntered(state, offset))
@@ -80,23 +81,25 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
    * The earlier filters do not know every job, such as a resent one, or one that lost its schema.
    */
   private static boolean hasEntered(QueueState state, long offset) {
-    return state.takenEarly.overlaps(offset, offset + 1) || state.outcomes.isRecorded(offset);
+    return state.legacy.takenEarly.overlaps(offset, offset + 1)
+        || state.outcomes.isRecorded(offset);
   }
 
   private static List<Long> takeUnmatched(QueueState state) {
-    if (state.backfillUnmatchedFrom == QueueState.NEVER) {
+    if (state.legacy.backfillUnmatchedFrom == QueueState.NEVER) {
       return List.of();
     }
     List<Long> offsets =
         state
+            .legacy
             .unmatched
-            .within(state.backfillUnmatchedFrom, QueueState.NEVER, Resend.MAX_OFFSETS)
+            .within(state.legacy.backfillUnmatchedFrom, QueueState.NEVER, Resend.MAX_OFFSETS)
             .stream()
             .flatMapToLong(range -> LongStream.range(range.first(), range.end()))
             .limit(Resend.MAX_OFFSETS)
             .boxed()
             .toList();
-    state.backfillUnmatchedFrom =
+    state.legacy.backfillUnmatchedFrom =
         offsets.size() < Resend.MAX_OFFSETS ? QueueState.NEVER : offsets.getLast() + 1;
     return offsets;
   }

@@ -218,7 +218,7 @@ public final class QueueErasures {
 
   /** Removes what outlives a job. A failure's reason may quote its event. */
   private static void removeTraces(QueueState state, long[] offsets) {
-    Stream.of(state.rescheduled, state.expedited, state.unmatched)
+    Stream.of(state.rescheduled, state.expedited, state.legacy.unmatched)
         .forEach(ranges -> ranges.extract(offsets));
     state.history.removeIf(
         entry -> within(offsets, entry.first(), entry.end()).findAny().isPresent());

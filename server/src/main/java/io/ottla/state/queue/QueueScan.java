@@ -54,7 +54,6 @@ final class QueueScan {
   private static final int CLEARED_KEY_BYTES = 90;
 
   private static final BinaryCodec<ScanRules> RULES = RecordCodecs.of(ScanRules.class);
-  private static final BinaryCodec<ErrorRun> ERRORS = RecordCodecs.of(ErrorRun.class);
   private static final BinaryCodec<Map<Long, Long>> CLEARED_KEYS =
       RecordCodecs.mapOf(Long.class, Long.class);
   private static final String KEY_CLEARED = "its key was cleared";
@@ -78,15 +77,6 @@ final class QueueScan {
 
   /** For each cleared key, the offset below which its unscanned events become dead letters. */
   private SortedMap<Long, Long> clearedKeys = Collections.emptySortedMap();
-
-  /** The new events on which the current filter has failed since it last matched one. */
-  long errorsSinceMatch;
-
-  /** The latest run of errors of the current filter. */
-  ErrorRun lastErrors = ErrorRun.NONE;
-
-  /** When an error was last counted, in epoch milliseconds. */
-  long lastErrorMs;
 
   QueueScan(QueueState state, PartitionScan partition, long sourceId, ScanRules rules) {
     this.state = state;
@@ -156,53 +146,10 @@ final class QueueScan {
     }
     admit(admitted, nowMs);
     deadLetterCleared(cleared);
-    long lastMatch = -1;
-    if (!admitted.isEmpty()) {
-      lastMatch = admitted.getLast().offset();
-      errorsSinceMatch = 0;
-    }
-    countErrors(found.errors(), endOffset, lastMatch, nowMs);
+    state.legacy.countErrors(found.errors(), endOffset, admitted, nowMs);
     passTo(endOffset);
     state.filtered -= admitted.size() + cleared.size();
     forgetScannedClears();
-  }
-
-  /** Counts the errors from the queue's position up to an offset. */
-  private void countErrors(List<ErrorRun> errors, long endOffset, long lastMatch, long nowMs) {
-    long fromOffset = state.cursor.nextOffset();
-    for (ErrorRun found : errors) {
-      ErrorRun run =
-          found.withBounds(Math.max(found.first(), fromOffset), Math.min(found.end(), endOffset));
-      if (run.count() > 0) {
-        state.filterErrors += run.count();
-        errorsSinceMatch += run.lastOffset() > lastMatch ? run.count() : 0;
-        lastErrorMs = nowMs;
-        lastErrors = lastErrors.precedes(run) ? lastErrors.plus(run) : run;
-      }
-    }
-  }
-
-  /** Counts the errors among the redriven events below an offset, and dead-letters those events. */
-  private void deadLetterRescanErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
-    for (ErrorRun run : errors) {
-      if (run.end() <= endOffset && state.requeued.overlaps(run.first(), run.end())) {
-        for (DeliveryRange events :
-            state.requeued.within(run.first(), run.end(), Integer.MAX_VALUE)) {
-          state.deadLetter(events, "the filter failed on it");
-        }
-        long count = state.requeued.remove(run.first(), run.end());
-        state.filtered += count;
-        state.filterErrors += count;
-        lastErrorMs = nowMs;
-        lastErrors =
-            new ErrorRun(
-                lastErrors.first(),
-                lastErrors.end(),
-                lastErrors.count(),
-                run.lastOffset(),
-                run.cause());
-      }
-    }
   }
 
   private void forgetScannedClears() {
@@ -227,23 +174,21 @@ final class QueueScan {
         admitted.add(match);
       }
     }
-    deadLetterRescanErrors(found.errors(), endOffset, nowMs);
+    state.legacy.deadLetterRescanErrors(found.errors(), endOffset, nowMs);
     state.requeued.extract(admitted.stream().mapToLong(Match::offset).toArray());
     List<DeliveryRange> unmatched = state.requeued.within(fromOffset, endOffset, Integer.MAX_VALUE);
-    state.unmatched.addAll(unmatched.stream().map(jobs -> jobs.withDueMs(0)).toList());
+    state.legacy.onUnmatched(unmatched);
     state.outcomes.record(JobOutcome.FILTERED, unmatched);
     state.filtered += state.requeued.remove(fromOffset, endOffset);
     admit(admitted, nowMs);
     skipRescheduled(fromOffset, Math.min(endOffset, nextOffset()));
   }
 
-  /** Moves the rescheduled jobs that a scan did not admit to {@link QueueState#unmatched}. */
+  /** Forgets the new due times of the jobs that a scan did not admit. */
   private void skipRescheduled(long first, long end) {
     for (DeliveryRange jobs : state.rescheduled.within(first, end, Integer.MAX_VALUE)) {
       state.rescheduled.remove(jobs.first(), jobs.end());
-      state.unmatched.remove(jobs.first(), jobs.end());
-      state.unmatched.addAll(
-          jobs.without(state.dead.within(jobs.first(), jobs.end(), Integer.MAX_VALUE)));
+      state.legacy.onRescheduledSkipped(jobs);
     }
   }
 
@@ -375,9 +320,7 @@ final class QueueScan {
   void writeTo(BinaryWriter out) {
     RULES.write(rules, out);
     out.putLong(revision);
-    out.putLong(errorsSinceMatch);
-    out.putLong(lastErrorMs);
-    ERRORS.write(lastErrors, out);
+    state.legacy.writeErrorsTo(out);
     out.putBoolean(isAttached);
     blocked.writeTo(out);
     CLEARED_KEYS.write(clearedKeys, out);
@@ -390,9 +333,7 @@ final class QueueScan {
       throws IOException {
     QueueScan scan = new QueueScan(state, partition, sourceId, RULES.read(in));
     scan.revision = in.getLong();
-    scan.errorsSinceMatch = in.getLong();
-    scan.lastErrorMs = in.getLong();
-    scan.lastErrors = ERRORS.read(in);
+    state.legacy.readErrorsFrom(in);
     scan.isAttached = in.get() != 0;
     scan.blocked.readFrom(in);
     CLEARED_KEYS.read(in).forEach(scan::rememberCleared);

@@ -83,9 +83,12 @@ public final class QueueView {
   }
 
   public Backfill.Plan backfillPlan() {
-    long examined = state.unmatched.countBelow(state.backfillUnmatchedFrom, Long.MIN_VALUE);
+    long examined =
+        state.legacy.unmatched.countBelow(state.legacy.backfillUnmatchedFrom, Long.MIN_VALUE);
     return new Backfill.Plan(
-        state.scanRules().filter(), state.filters, state.unmatched.eventCount() - examined);
+        state.scanRules().filter(),
+        state.legacy.filters,
+        state.legacy.unmatched.eventCount() - examined);
   }
 
   /** Returns whether the lease holds any event. */

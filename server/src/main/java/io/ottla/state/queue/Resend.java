@@ -37,7 +37,7 @@ public record Resend(List<Long> offsets) implements QueueCommand {
       }
     }
     ranges.forEach(range -> state.dead.remove(range.first(), range.end()));
-    ranges.forEach(range -> state.unmatched.remove(range.first(), range.end()));
+    ranges.forEach(range -> state.legacy.unmatched.remove(range.first(), range.end()));
     state.outcomes.remove(ranges);
     state.requeued.addAll(ranges);
     state.redriveTimes.add(ranges, nowMs);

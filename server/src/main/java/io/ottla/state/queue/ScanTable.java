@@ -330,10 +330,6 @@ public final class ScanTable {
       state.requeued.addAll(state.cursor.takeAllSkipped(index));
       state.scan = queue;
     }
-    if (!queue.rules.equals(rules)) {
-      queue.lastErrors = ErrorRun.NONE;
-      queue.errorsSinceMatch = 0;
-    }
     queue.rules = rules;
     queue.partition.detach(queue);
     if (!rules.needsScan()) {

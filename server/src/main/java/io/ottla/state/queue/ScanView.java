@@ -119,7 +119,7 @@ public final class ScanView {
   }
 
   ScanCounts counts() {
-    ErrorRun errors = scan.lastErrors;
+    ErrorRun errors = scan.state.legacy.lastErrors;
     boolean endsWithErrors = errors.count() > 0 && errors.end() >= scan.examinedOffset();
     long evaluatedEnd = endsWithErrors ? errors.first() : scan.examinedOffset();
     return new ScanCounts(
@@ -128,23 +128,23 @@ public final class ScanView {
         Math.max(0, scan.passedOver() - scan.state.filterErrors),
         scan.state.filterErrors,
         Math.max(endsWithErrors ? errors.count() : 0, errorsOutsideLastRun()),
-        evaluatedEnd > scan.state.filters.currentFrom(),
+        evaluatedEnd > scan.state.legacy.filters.currentFrom(),
         errors.lastOffset() >= 0 && scan.state.filterErrors > errors.count() && hasRecentError());
   }
 
   private boolean hasRecentError() {
-    return Math.abs(nowMs - scan.lastErrorMs) < RECENT_ERROR_MS;
+    return Math.abs(nowMs - scan.state.legacy.lastErrorMs) < RECENT_ERROR_MS;
   }
 
   /** Returns the errors of a failing filter that its last run does not show, or else 0. */
   private long errorsOutsideLastRun() {
-    if (scan.errorsSinceMatch >= FAILING_EVENTS
-        && scan.errorsSinceMatch > scan.lastErrors.count()
+    if (scan.state.legacy.errorsSinceMatch >= FAILING_EVENTS
+        && scan.state.legacy.errorsSinceMatch > scan.state.legacy.lastErrors.count()
         && hasRecentError()) {
-      return scan.errorsSinceMatch;
+      return scan.state.legacy.errorsSinceMatch;
     }
     boolean lacksField =
-        scan.examinedOffset() > scan.state.filters.currentFrom()
+        scan.examinedOffset() > scan.state.legacy.filters.currentFrom()
             && scan.partition.failingFilters.stream()
                 .anyMatch(filters -> filters.contains(scan.rules.filter()));
     return lacksField ? FAILING_EVENTS : 0;
@@ -160,12 +160,15 @@ public final class ScanView {
 
   /** Returns the latest error of the current filter, if it has had any. */
   public Optional<FilterError> lastFilterError() {
-    ErrorRun errors = scan.lastErrors;
+    ErrorRun errors = scan.state.legacy.lastErrors;
     return errors.lastOffset() < 0
         ? Optional.empty()
         : Optional.of(
             new FilterError(
-                scan.rules.filter(), errors.lastOffset(), scan.lastErrorMs, errors.cause()));
+                scan.rules.filter(),
+                errors.lastOffset(),
+                scan.state.legacy.lastErrorMs,
+                errors.cause()));
   }
 
   /** Returns the keys with the most blocked events. */

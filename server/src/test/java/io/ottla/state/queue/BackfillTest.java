@@ -15,7 +15,7 @@ class BackfillTest {
 
     assertThat(state.evict(Eviction.EARLIER_FILTERS, 0, 0)).isTrue();
 
-    assertThat(state.filters.backfillFrom("key == 'a'")).isEqualTo(6);
+    assertThat(state.legacy.filters.backfillFrom("key == 'a'")).isEqualTo(6);
     assertThat(state.heapBytes()).isEqualTo(state.changeBytes());
   }
 }
