@@ -38,6 +38,10 @@ final class JobFixture {
   QueueKey key = new QueueKey(new UUID(1, 2), 0, 7);
 
   QueueRules rules = new QueueRules(1000, new RetryPolicy(1000, 0, 0), false, 0);
+
+  /** Whether each command is followed by a check, whose time is linear in the state. */
+  boolean checksInvariants;
+
   long nowMs = 6_000_000;
 
   /** The sum of the steps of the wall clock, which is {@link #nowMs}. */
@@ -256,6 +260,9 @@ final class JobFixture {
       assertThat(replica.apply(target, decoded, 0, endOffset())).isEqualTo(result);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+    if (checksInvariants && table.contains(key)) {
+      query(QueueInvariants::check);
     }
     return result;
   }

@@ -85,6 +85,7 @@ class JobModelTest {
     Model(long seed) {
       random = new SplittableRandom(seed);
       isOrderedByKey = seed % 3 == 0;
+      queue.checksInvariants = true;
       queue.open(new ScanRules("", isOrderedByKey));
     }
 

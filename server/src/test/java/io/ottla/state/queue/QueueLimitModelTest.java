@@ -62,6 +62,7 @@ class QueueLimitModelTest {
 
   private void run(long seed) {
     random = new SplittableRandom(seed);
+    queue.checksInvariants = true;
     setOrdered(false);
     for (QueueKey key : List.of(healthy, failing)) {
       queue.key = key;

@@ -418,6 +418,7 @@ public final class QueueModel implements Runnable {
   private AckAndTakeResult apply(AckAndTake command) {
     var result =
         (AckAndTakeResult) table.apply(KEY, command, startOffset, events.size()).orElseThrow();
+    table.query(KEY, rules, ClockReading.of(nowMs), events.size(), QueueInvariants::check);
     if (replica != null) {
       try {
         QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
