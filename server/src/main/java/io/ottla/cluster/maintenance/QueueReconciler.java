@@ -1,5 +1,6 @@
 package io.ottla.cluster.maintenance;
 
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Queue;
@@ -63,10 +64,10 @@ final class QueueReconciler {
   }
 
   /**
-   * Returns the commands that open and close queues, or change their owners or filters. Like the
-   * drop of a partition, a close or a change requires a read barrier, and so may block.
+   * Returns the commands that open, upgrade and close queues, or change their owners or filters.
+   * Like the drop of a partition, a close or a change requires a read barrier, and so may block.
    */
-  List<DataCommand> diff(int group, long term, QueueTable table) {
+  List<DataCommand> diff(int group, long term, int featureLevel, QueueTable table) {
     ClusterView view = views.get();
     long opens = table.appliedOpens();
     Set<QueueKey> differing = keysToCompare(group, term, view, table, opens);
@@ -75,6 +76,10 @@ final class QueueReconciler {
     boolean mayChange = differing.stream().anyMatch(table::contains) && readBarrier.getAsBoolean();
     ClusterView latestView = views.get();
     List<DataCommand> commands = new ArrayList<>();
+    boolean upgrades = featureLevel >= FeatureLevel.V2_0;
+    if (upgrades) {
+      table.legacyKeys().forEach(key -> commands.add(upgrade(key)));
+    }
     Map<QueueKey, Optional<QueueCommand.Open>> opened = new HashMap<>();
     for (QueueKey key : differing) {
       Optional<QueueCommand.Open> open = desired(latestView, group, key);
@@ -85,11 +90,18 @@ final class QueueReconciler {
             new DataCommand.OfQueue(key, open.isEmpty() ? new QueueCommand.Close() : open.get()));
         if (open.isPresent()) {
           opened.put(key, open);
+          if (upgrades && !table.contains(key)) {
+            commands.add(upgrade(key));
+          }
         }
       }
     }
     previousByGroup.put(group, new Pass(view, term, opens + opened.size(), differing, opened));
     return commands;
+  }
+
+  private static DataCommand upgrade(QueueKey key) {
+    return new DataCommand.OfQueue(key, new QueueCommand.Upgrade());
   }
 
   /**

@@ -85,7 +85,7 @@ public final class Reconciler implements AutoCloseable {
   private Duration timeUntilDue = PASS_INTERVAL; // reconciler thread only
 
   /** Identifies everything that the comparison of a group's partitions and queues depends on. */
-  private record Inputs(long viewIndex, long term, long definitionChanges) {}
+  private record Inputs(long viewIndex, long term, long definitionChanges, int featureLevel) {}
 
   Reconciler(ServingCluster cluster, Runnable updateMetadata, IdleTracker idleTracker) {
     this.wakeupSignal = new WakeupSignal(idleTracker);
@@ -320,7 +320,11 @@ public final class Reconciler implements AutoCloseable {
   private Optional<List<DataCommand>> diff(DataGroup group, LeaderReplica leader, long term)
       throws InterruptedException {
     var inputs =
-        new Inputs(cluster.view().appliedIndex(), term, leader.changes().definitionChanges());
+        new Inputs(
+            cluster.view().appliedIndex(),
+            term,
+            leader.changes().definitionChanges(),
+            cluster.featureLevel());
     if (inputs.equals(convergedInputs.get(group.number()))) {
       return Optional.of(List.of());
     }
@@ -338,7 +342,7 @@ public final class Reconciler implements AutoCloseable {
     }
     pending.completePass(changes.stream().map(OfPartition::topicId).collect(Collectors.toSet()));
     List<DataCommand> commands = new ArrayList<>(changes);
-    commands.addAll(queues.diff(group.number(), term, leader.queues()));
+    commands.addAll(queues.diff(group.number(), term, inputs.featureLevel(), leader.queues()));
     if (topicIds.isEmpty() && commands.isEmpty() && queues.isConverged(group.number())) {
       convergedInputs.put(group.number(), inputs);
     }

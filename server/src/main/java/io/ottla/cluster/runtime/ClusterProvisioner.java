@@ -200,6 +200,12 @@ final class ClusterProvisioner {
         .orElseGet(deploymentFiles::restores);
   }
 
+  private int featureLevel() {
+    return mode.nodes()
+        .map(nodes -> nodes.quorum().latestView().topology().featureLevel())
+        .orElseGet(deploymentFiles::featureLevel);
+  }
+
   /** Creates the runtime of a cluster, without starting its brokers. */
   Cluster build(ClusterIdentity identity, ClusterStorage clusterStorage) {
     return Cluster.open(
@@ -218,6 +224,7 @@ final class ClusterProvisioner {
             mode.nodes().isPresent(),
             mode.peers(),
             this::restores,
+            this::featureLevel,
             config.safeMode(mode.nodes()),
             mode::newClusterMode),
         scrubThrottler,

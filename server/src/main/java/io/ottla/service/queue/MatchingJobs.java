@@ -22,6 +22,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Lists, counts and changes the jobs that match some conditions, in a queue on which the caller has
@@ -235,6 +237,10 @@ public final class MatchingJobs {
 
     /** Returns the offset of the first job that failed, or {@link QueueState#NEVER}. */
     private long changeEach(QueuePartition partition) {
+      Set<Long> rescheduled = new TreeSet<>(partition.rescheduleInBulk(commands));
+      rescheduled.forEach(offset -> changed.add(new Jobs.Position(partition, offset)));
+      count += rescheduled.size();
+      commands.removeIf(command -> rescheduled.contains(command.offset()));
       List<ServiceResult<ChangeJobResult>> results = partition.changeJobs(commands);
       long failedOffset = QueueState.NEVER;
       ServiceError failure = null;

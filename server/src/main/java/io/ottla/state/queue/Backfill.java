@@ -9,7 +9,8 @@ import java.util.stream.LongStream;
  * Adds the events that earlier filters have skipped, and records that in the {@link FilterHistory}.
  * Once that is complete, it also returns up to {@value Resend#MAX_OFFSETS} of the {@link
  * LegacyState#unmatched} jobs, to be scanned again. It adds no event twice if it is repeated, and
- * has no effect if the queue has another filter by now.
+ * has no effect if the queue has another filter by now. Only journals of version 1.0 contain it,
+ * and it has no effect after a {@link QueueCommand.Upgrade}.
  *
  * @param filter the queue's current filter, or the empty string if it has none
  * @param endOffset the offset below which the events are complete
@@ -36,7 +37,7 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
   }
 
   ResendResult applyTo(QueueState state, DueIndex index, long startOffset, long nowMs) {
-    if (!filter.equals(state.scanRules().filter())) {
+    if (!state.isLegacy || !filter.equals(state.scanRules().filter())) {
       return new ResendResult(0, 0);
     }
     ResendResult skipped = add(takeSkipped(state), state, index, startOffset, nowMs);

@@ -8,7 +8,8 @@ import java.util.List;
  * <h2>Invariants</h2>
  *
  * <ul>
- *   <li>A lease and a time limit keep their remaining length, and a requeued job its age.
+ *   <li>A lease and a time limit keep their remaining length, and a requeued job or dead letter its
+ *       age.
  *   <li>A due time is an instant, which no step moves. A job that needs no delay gets {@link
  *       QueueState#undelayedDueMs}, so that it stays due.
  * </ul>
@@ -21,6 +22,9 @@ record ClockStep(long stepMs, long nowMs) {
     state.leased.replaceTimes(this::shift);
     for (PackedRangeSet ranges : List.of(state.retrying, state.suspects, state.dead)) {
       ranges.replaceAll(this::shiftExpiredLease);
+    }
+    if (!state.isLegacy) {
+      state.dead.replaceAll(range -> range.withDueMs(shift(range.dueMs())));
     }
     state.openedAtMs = shift(state.openedAtMs);
     for (RequeueTimes times : List.of(state.retryTimes, state.redriveTimes)) {

@@ -11,8 +11,8 @@ import java.util.List;
  * @param first the first offset, inclusive
  * @param end the end offset, exclusive
  * @param deliveries the number of deliveries since the events were published or redriven
- * @param dueMs when the events become available or their lease expires, on the {@link QueueTable}
- *     clock
+ * @param dueMs when the events become available, their lease expires or they died, on the {@link
+ *     QueueTable} clock
  * @param lease the lease that holds the events, or 0 if they are not leased
  * @param reason why dead or retrying events last failed; empty if unknown, and for all others
  * @param expiredLease the lease of the last delivery of dead or retrying events, if that ended

@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import java.util.List;
 
 /**
  * Schedules the retries of the deliveries that one command ends without success, or makes dead
@@ -69,7 +70,7 @@ final class FailedDeliveries {
   }
 
   void deadLetter(DeliveryRange range, String reason) {
-    state.deadLetter(range, reason);
+    state.deadLetter(range, reason, nowMs);
     addHistory(JobHistory.Type.DEAD_LETTERED, range, "");
   }
 
@@ -95,7 +96,7 @@ final class FailedDeliveries {
             ? QueueState.undelayedDueMs(state.retrying, nowMs)
             : dueTimeMs(delayMs, roundsRetryTimes);
     if (dueMs == 0) {
-      state.onRequeued(range, nowMs);
+      state.onRequeued(List.of(range), nowMs);
     }
     state.retrying.add(
         new DeliveryRange(

@@ -26,8 +26,11 @@ import java.util.Optional;
  * job must therefore call {@link #record} or {@link #forgetBelow}.
  */
 final class JobOutcomes {
-  /** Enough for several thousand ranges. */
-  static final int MAX_BYTES = 32 * 1024;
+  /** Enough for more than 100,000 ranges. */
+  static final int MAX_BYTES = 512 * 1024;
+
+  /** The limit of a {@linkplain QueueState#isLegacy legacy} state. */
+  static final int LEGACY_MAX_BYTES = 32 * 1024;
 
   /** An outcome's index is its code, which checkpoints store. */
   private static final List<JobOutcome> BY_CODE =
@@ -43,6 +46,10 @@ final class JobOutcomes {
 
   private long startOffset;
   private long completeFrom;
+  int maxBytes = LEGACY_MAX_BYTES;
+
+  /** Every cancellation from this offset on is recorded. Meaningless in a legacy state. */
+  long cancellationsFrom;
 
   /** Creates the outcomes of a queue that starts at an offset. */
   JobOutcomes(long startOffset) {
@@ -77,12 +84,12 @@ final class JobOutcomes {
             .map(job -> DeliveryRange.unleased(job.first(), job.end(), BY_CODE.indexOf(outcome), 0))
             .sorted(DeliveryRange.BY_OFFSET)
             .toList());
-    shrinkTo(MAX_BYTES);
+    shrinkTo(maxBytes);
   }
 
   /**
    * Records a success only where it cannot be inferred: for a job from before the queue's start,
-   * and for one with a history among the unknown ones, such as a backfilled job.
+   * and for one with a history among the unknown ones, such as a resent job.
    */
   void onAccepted(DeliveryRange jobs, boolean hasHistory) {
     long end = hasHistory ? completeFrom : startOffset;
@@ -112,17 +119,33 @@ final class JobOutcomes {
   }
 
   /** Forgets the lowest records until the rest fit, and returns whether it forgot any. */
-  boolean shrinkTo(long maxBytes) {
-    boolean isTooLarge = heapBytes() > maxBytes;
-    while (heapBytes() > maxBytes) {
-      forget(recorded.removeLowestPage());
+  boolean shrinkTo(long limitBytes) {
+    boolean isTooLarge = heapBytes() > limitBytes;
+    while (heapBytes() > limitBytes) {
+      List<DeliveryRange> lowest = recorded.removeLowestPage();
+      forget(lowest);
+      for (DeliveryRange jobs : lowest) {
+        if (BY_CODE.get(jobs.deliveries()) == JobOutcome.CANCELLED) {
+          cancellationsFrom = Math.max(cancellationsFrom, jobs.end());
+        }
+      }
     }
     return isTooLarge;
   }
 
   /** Makes the jobs that a reset has left behind unknown. */
   void inheritStart(JobOutcomes replaced) {
+    boolean hasCancelled =
+        replaced.cancellationsFrom > 0
+            || replaced.recorded.within(0, startOffset, Integer.MAX_VALUE).stream()
+                .anyMatch(jobs -> BY_CODE.get(jobs.deliveries()) == JobOutcome.CANCELLED);
+    cancellationsFrom = hasCancelled ? startOffset : 0;
     startOffset = Math.min(startOffset, replaced.startOffset);
+  }
+
+  /** A legacy state does not know which kinds of outcome it has forgotten. */
+  void onUpgrade(boolean hasCancelledAny) {
+    cancellationsFrom = hasCancelledAny ? completeFrom : 0;
   }
 
   /** Removes the outcomes of deleted events. */

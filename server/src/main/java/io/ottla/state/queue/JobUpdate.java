@@ -121,7 +121,7 @@ final class JobUpdate {
       }
     }
     if (dueMs == 0) {
-      state.onRequeued(job, view.nowMs);
+      state.onRequeued(List.of(job), view.nowMs);
     }
     state.history.add(JobHistory.Type.RESCHEDULED, job, view.nowMs, "");
   }

@@ -113,9 +113,14 @@ final class LeasedRangeSet {
 
   /** Returns the ranges that overlap {@code [first, end)}, clipped to that interval. */
   List<DeliveryRange> within(long first, long end) {
+    return within(first, end, Integer.MAX_VALUE);
+  }
+
+  /** Returns the lowest of those ranges. */
+  List<DeliveryRange> within(long first, long end, int maxRanges) {
     List<DeliveryRange> slices = new ArrayList<>();
     for (DeliveryRange range = ceiling(first);
-        range != null && range.first() < end;
+        range != null && range.first() < end && slices.size() < maxRanges;
         range = range.end() < end ? ceiling(range.end()) : null) {
       slices.add(range.slice(first, end));
     }

@@ -55,6 +55,25 @@ final class LegacyState {
     this.filters = new FilterHistory(startOffset, List.of());
   }
 
+  /** Applies a {@link QueueCommand.Upgrade}. The dead letters count as having died now. */
+  void upgrade(long nowMs) {
+    state.filterFrom = filters.currentFrom();
+    state.outcomes.onUpgrade(state.cancelled > 0);
+    discard();
+    long deathTimeMs = state.deathTimeMs(nowMs);
+    state.dead.replaceAll(range -> range.withDueMs(deathTimeMs));
+  }
+
+  /** Frees the records, and stops making them. */
+  void discard() {
+    state.isLegacy = false;
+    state.outcomes.maxBytes = JobOutcomes.MAX_BYTES;
+    filters = new FilterHistory(NEVER, List.of());
+    unmatched.remove(0, NEVER);
+    takenEarly.remove(0, NEVER);
+    backfillUnmatchedFrom = NEVER;
+  }
+
   /** Records that another filter is about to replace the current one. */
   void onFilterChange() {
     long offset = state.nextOffset();
@@ -69,13 +88,18 @@ final class LegacyState {
 
   /** Records that requeued jobs did not match. */
   void onUnmatched(List<DeliveryRange> jobs) {
-    unmatched.addAll(jobs.stream().map(range -> range.withDueMs(0)).toList());
+    if (state.isLegacy) {
+      unmatched.addAll(jobs.stream().map(range -> range.withDueMs(0)).toList());
+    }
   }
 
   /** Records that a scan did not admit jobs that have a new due time. */
   void onRescheduledSkipped(DeliveryRange jobs) {
-    unmatched.remove(jobs.first(), jobs.end());
-    unmatched.addAll(jobs.without(state.dead.within(jobs.first(), jobs.end(), Integer.MAX_VALUE)));
+    if (state.isLegacy) {
+      unmatched.remove(jobs.first(), jobs.end());
+      unmatched.addAll(
+          jobs.without(state.dead.within(jobs.first(), jobs.end(), Integer.MAX_VALUE)));
+    }
   }
 
   void removeBelow(long offset) {
@@ -110,7 +134,7 @@ final class LegacyState {
       if (run.end() <= endOffset && state.requeued.overlaps(run.first(), run.end())) {
         for (DeliveryRange events :
             state.requeued.within(run.first(), run.end(), Integer.MAX_VALUE)) {
-          state.deadLetter(events, "the filter failed on it");
+          state.deadLetter(events, "the filter failed on it", nowMs);
         }
         long count = state.requeued.remove(run.first(), run.end());
         state.filtered += count;

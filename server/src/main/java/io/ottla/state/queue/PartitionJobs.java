@@ -48,7 +48,8 @@ public final class PartitionJobs {
       for (QueueState state : statesOf(topicId, partition)) {
         if (state.scan != null
             && (state.nextOffset() < remoteEndOffset
-                || state.requeued.overlaps(0, remoteEndOffset))) {
+                || state.requeued.overlaps(0, remoteEndOffset)
+                || state.scan.recheck.isRunning())) {
           state.activity.lastUnreadableMs = clockMs;
         }
       }

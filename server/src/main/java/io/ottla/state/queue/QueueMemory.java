@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
@@ -24,12 +26,13 @@ import java.util.function.ToLongFunction;
  *
  * <p>A failure cannot be rejected, so memory is reserved in advance. An event is <em>admitted</em>
  * when it is first leased or when a scan matches it. It is then <em>pending</em> until it finishes
- * or becomes a dead letter, and has the space for a range of its own. A state admits only what fits
- * its share, which is divided by owner and then by queue. Other events wait in the log.
+ * or becomes a dead letter. Either way, it has the space for a range of its own. A state admits
+ * only what fits its share, which is divided by owner and then by queue. Other events wait in the
+ * log.
  *
- * <p>No unfinished event is evicted. At the limit, all queues give up their job histories, outcomes
- * and failure reasons. Then the owner with the most dead letters and excess leases gives up some,
- * in its queue that has the most. None of these counts toward a share, so they never stall a queue.
+ * <p>No job is evicted. At the limit, all queues give up their job histories, outcomes and failure
+ * reasons. Then the owner with the most excess leases gives up some, in its queue that has the
+ * most. The dead letters of a {@linkplain QueueState#isLegacy legacy} state are evicted like those.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */
@@ -87,6 +90,9 @@ final class QueueMemory {
   /** The space for pending and requeued events, and for job changes. */
   private long reservedBytes;
 
+  /** The states that follow the rules of feature level 1. */
+  final Set<QueueKey> legacyKeys = new HashSet<>();
+
   /** The limit in effect. It is checkpointed. */
   long limitBytes;
 
@@ -100,7 +106,12 @@ final class QueueMemory {
    * @param pendingEvents applies if the queue needs no scans
    * @param requeuedBytes the size up to which {@link QueueState#requeued} may grow
    */
-  record Share(long leasedRanges, long pendingEvents, long requeuedBytes) {}
+  record Share(long leasedRanges, long pendingEvents, long requeuedBytes) {
+    /** Returns whether no event may be admitted, even if all pending ones finish. */
+    boolean isFullOfDeadLetters(QueueState state) {
+      return state.deadLettersInShare() >= pendingEvents;
+    }
+  }
 
   /** The totals of one owner's states. */
   private static final class OwnerUsage {
@@ -130,6 +141,9 @@ final class QueueMemory {
   /** Adds a state, whose key must be absent. */
   void add(QueueKey key, QueueState state) {
     states.put(key, state);
+    if (state.isLegacy) {
+      legacyKeys.add(key);
+    }
     OwnerUsage owner = owners.computeIfAbsent(state.owner, _ -> new OwnerUsage());
     owner.stateCount++;
     owner.queuesBySource.computeIfAbsent(key.sourceId(), _ -> new QueueUsage()).stateCount++;
@@ -140,6 +154,7 @@ final class QueueMemory {
   void remove(QueueKey key) {
     QueueState state = states.remove(key);
     if (state != null) {
+      legacyKeys.remove(key);
       release(key, state);
       OwnerUsage owner = owners.get(state.owner);
       if (--owner.queuesBySource.get(key.sourceId()).stateCount == 0) {
@@ -209,7 +224,7 @@ final class QueueMemory {
   /** Returns why a state without scans cannot admit another event, or empty if it can. */
   Optional<LimitExceeded> checkAdmission(QueueKey key, QueueState state) {
     long sharedBytes = percentOfLimit(SHARED_PERCENT);
-    return state.pendingEvents() < shareOf(key, state).pendingEvents()
+    return state.eventsInShare() < shareOf(key, state).pendingEvents()
         ? Optional.empty()
         : exceeded(
             key, state.pendingBytes(), reservedBytes, PackedRangeSet.RANGE_BYTES, sharedBytes);
@@ -235,10 +250,7 @@ final class QueueMemory {
     return checkChange(key, state, owners.get(state.owner).changeBytes).isEmpty();
   }
 
-  /**
-   * Returns why a state from a backup does not fit without evicting dead letters, or empty if it
-   * does.
-   */
+  /** Returns why a state from a backup does not fit, or empty if it does. */
   Optional<LimitExceeded> checkRestore(QueueKey key, long heapBytes) {
     long usedBytes = usage.used() - historyBytes;
     return heapBytes == 0 || usedBytes + heapBytes <= limitBytes
@@ -263,7 +275,7 @@ final class QueueMemory {
     long events = PackedRangeSet.capacityOf(Math.max(MIN_SHARE_BYTES, bytes));
     // Requeued events leave half of the free space, in which they are then admitted.
     long requeuedBytes = (bytes - state.pendingBytes() + state.requeued.heapBytes()) / 2;
-    long minRequeuedBytes = state.pendingEvents() <= events ? MIN_SHARE_BYTES : 0;
+    long minRequeuedBytes = state.eventsInShare() <= events ? MIN_SHARE_BYTES : 0;
     return new Share(maxLeasedRanges(state), events, Math.max(minRequeuedBytes, requeuedBytes));
   }
 
@@ -284,10 +296,10 @@ final class QueueMemory {
   }
 
   /**
-   * Returns how many events a scan may add to a queue, which is at least 1 if it has none. Queues
-   * that only read ahead of their workers leave half of the shared space to those that must look
-   * past undeliverable events. Those at most double with each scan, since its first match may
-   * already be deliverable.
+   * Returns how many events a scan may add to a queue, which is at least 1 if it has none, unless
+   * dead letters fill its share. Queues that only read ahead of their workers leave half of the
+   * shared space to those that must look past undeliverable events. Those at most double with each
+   * scan, since its first match may already be deliverable.
    */
   long admissibleEvents(QueueScan queue) {
     long pending = queue.state.pendingEvents();
@@ -297,7 +309,9 @@ final class QueueMemory {
       wanted = Math.max(wanted, pending);
     }
     long events = Math.min(wanted, eventsWithin(queue, percentOfLimit(SHARED_PERCENT)));
-    return Math.max(events, pending == 0 ? 1 : 0);
+    boolean mayAdmitOne =
+        pending == 0 && !shareOf(queue.key(), queue.state).isFullOfDeadLetters(queue.state);
+    return Math.max(events, mayAdmitOne ? 1 : 0);
   }
 
   /** Returns how many of the {@link #admissibleEvents} the leader should look for. */
@@ -420,7 +434,8 @@ final class QueueMemory {
 
   private long evictableBytes(QueueState state) {
     long excessRanges = Math.max(0, state.leased.size() - irrevocableRanges(state));
-    return state.dead.heapBytes() + excessRanges * LeasedRangeSet.RANGE_BYTES;
+    return (state.isLegacy ? state.dead.heapBytes() : 0)
+        + excessRanges * LeasedRangeSet.RANGE_BYTES;
   }
 
   private boolean evictFrom(List<QueueKey> partitions, EnumSet<Eviction> types) {

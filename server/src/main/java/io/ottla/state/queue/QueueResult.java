@@ -13,7 +13,7 @@ public sealed interface QueueResult {
    *
    * @param settledEvents the number of events that the acknowledgements affected
    * @param staleAcks the acknowledgements that covered unfinished events not held by their lease,
-   *     and the renewals of finished events
+   *     and those that disagree with how their events have finished
    * @param delivered the ranges assigned to the command's lease, in offset order
    * @param expedited the delivered events for which the due time in the record no longer applies
    * @param isSuspect whether the one delivered event may have crashed its workers. It must then be
@@ -36,6 +36,14 @@ public sealed interface QueueResult {
    */
   @JsonTypeName("change_job")
   record ChangeJobResult(boolean isChanged) implements QueueResult {}
+
+  /**
+   * The result of a {@link Reschedule}.
+   *
+   * @param offsets the jobs that were changed
+   */
+  @JsonTypeName("reschedule")
+  record RescheduleResult(List<Long> offsets) implements QueueResult {}
 
   /**
    * The result of a {@link QueueCommand.ClearKey}.
@@ -77,7 +85,8 @@ public sealed interface QueueResult {
 
   /**
    * The queue has no space for more requeued events. A {@link Resend} or {@link Backfill} has
-   * changed nothing. A redrive has returned the dead letters that fit, and left the others.
+   * changed nothing. A redrive in a legacy state has returned the dead letters that fit, and left
+   * the others.
    */
   @JsonTypeName("no_space")
   record NoSpace() implements QueueResult {}

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * cursor, and takes find all their events in the ranges of the {@link QueueState}. Not thread-safe.
  *
  * <pre>{@code
- * unscanned ─┐            ┌─ no match, or a filter error ─▶ counted (not stored)
+ *                         ┌─ no match ─▶ counted (not stored)
+ * unscanned ─┐            ├─ a filter error ─▶ dead
  *            ├─── scan ───┼─ its key has an unfinished event ─▶ blocked ─┐
  * requeued ──┘            └─ otherwise ─▶ untried ◀── that one finishes ─┘
  * }</pre>
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * ScanRules | long revision, errorsSinceMatch, lastErrorMs | ErrorRun
  * | boolean isAttached | blocked
  * | int count | count × (long keyHash, endOffset) | KeyChains, if ordered by key
+ * | Recheck, unless the state is legacy
  * }</pre>
  */
 final class QueueScan {
@@ -61,6 +63,7 @@ final class QueueScan {
   final QueueState state;
   final PartitionScan partition;
   final long sourceId;
+  final Recheck recheck;
   ScanRules rules;
 
   /** Whether the queue's position is the partition's, so that its cursor may be out of date. */
@@ -83,6 +86,7 @@ final class QueueScan {
     this.partition = partition;
     this.sourceId = sourceId;
     this.rules = rules;
+    this.recheck = new Recheck(this);
     this.keys = rules.orderedByKey() ? new KeyChains() : null;
   }
 
@@ -107,7 +111,12 @@ final class QueueScan {
   }
 
   boolean needsOwnScan() {
-    return !isAttached || state.requeued.eventCount() > 0;
+    return !isAttached || needsRescan();
+  }
+
+  /** Returns whether jobs behind the queue's position await a scan. */
+  boolean needsRescan() {
+    return state.requeued.eventCount() > 0 || recheck.isRunning();
   }
 
   /** Moves the cursor past events that do not match. */
@@ -135,9 +144,11 @@ final class QueueScan {
           || state.cursor.excluded.overlaps(match.offset(), match.offset() + 1)) {
         continue;
       }
-      if (match.offset() < clearedKeys.getOrDefault(match.keyHash(), 0L)) {
+      boolean hasSpace = admitted.size() + (state.isLegacy ? 0 : cleared.size()) < maxEvents;
+      if (match.offset() < clearedKeys.getOrDefault(match.keyHash(), 0L)
+          && (hasSpace || state.isLegacy)) {
         cleared.add(DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, 0));
-      } else if (admitted.size() < maxEvents && state.requeued.eventCount() == 0) {
+      } else if (hasSpace && state.requeued.eventCount() == 0) {
         admitted.add(match);
       } else {
         endOffset = match.offset();
@@ -145,7 +156,7 @@ final class QueueScan {
       }
     }
     admit(admitted, nowMs);
-    deadLetterCleared(cleared);
+    deadLetterCleared(cleared, nowMs);
     state.legacy.countErrors(found.errors(), endOffset, admitted, nowMs);
     passTo(endOffset);
     state.filtered -= admitted.size() + cleared.size();
@@ -202,10 +213,10 @@ final class QueueScan {
       long ownDueMs = state.takeDueTime(match.offset(), match.dueMs());
       long dueMs = Math.max(ownDueMs, admissionMs);
       DeliveryRange event = DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, dueMs);
-      if (match.dueMs() == Scan.CORRUPT) {
-        state.deadLetter(event, QueueState.CORRUPTION_REASON);
-      } else if (match.dueMs() == Scan.UNDECODABLE) {
-        state.deadLetter(event, "the filter needs a key or value that cannot be decoded");
+      String failure = match.failure();
+      if (failure != null) {
+        state.deadLetter(event, failure, nowMs);
+        countIfFilterError(match);
       } else if (keys == null || keys.add(match.offset(), match.keyHash())) {
         event.appendTo(deliverable);
       } else {
@@ -214,6 +225,13 @@ final class QueueScan {
     }
     state.untried.addAll(deliverable);
     blocked.addAll(waiting);
+  }
+
+  void countIfFilterError(Match match) {
+    if (match.isFilterError()) {
+      state.filterErrors++;
+      state.filtered++;
+    }
   }
 
   /**
@@ -236,7 +254,7 @@ final class QueueScan {
       }
     }
     events.sort(DeliveryRange.BY_OFFSET);
-    deadLetterCleared(events);
+    deadLetterCleared(events, nowMs);
     for (DeliveryRange event : events) {
       // Only existing histories are continued, so that a large backlog does not evict all others.
       if (state.history.overlaps(event.first(), event.end())) {
@@ -266,10 +284,11 @@ final class QueueScan {
     clearedKeys.put(keyHash, endOffset);
   }
 
-  private void deadLetterCleared(List<DeliveryRange> events) {
+  private void deadLetterCleared(List<DeliveryRange> events, long nowMs) {
+    long timeMs = state.deathTimeMs(nowMs);
     List<DeliveryRange> dead = new ArrayList<>();
     for (DeliveryRange event : events) {
-      new DeliveryRange(event.first(), event.end(), event.deliveries(), 0, 0, KEY_CLEARED)
+      new DeliveryRange(event.first(), event.end(), event.deliveries(), timeMs, 0, KEY_CLEARED)
           .appendTo(dead);
     }
     state.dead.addAll(dead);
@@ -281,6 +300,7 @@ final class QueueScan {
     if (keys != null) {
       keys.finish(first, end);
     }
+    recheck.rejected.remove(first, end);
     return blocked.remove(first, end);
   }
 
@@ -310,7 +330,7 @@ final class QueueScan {
   }
 
   long heapBytes() {
-    return blocked.heapBytes() + keyBytes();
+    return blocked.heapBytes() + keyBytes() + recheck.rejected.heapBytes();
   }
 
   long keyBytes() {
@@ -327,6 +347,9 @@ final class QueueScan {
     if (keys != null) {
       keys.writeTo(out);
     }
+    if (!state.isLegacy) {
+      recheck.writeTo(out);
+    }
   }
 
   static QueueScan readFrom(ByteBuffer in, QueueState state, PartitionScan partition, long sourceId)
@@ -339,6 +362,9 @@ final class QueueScan {
     CLEARED_KEYS.read(in).forEach(scan::rememberCleared);
     if (scan.keys != null) {
       scan.keys.readFrom(in);
+    }
+    if (!state.isLegacy) {
+      scan.recheck.readFrom(in);
     }
     return scan;
   }

@@ -135,8 +135,8 @@ public final class QueueView {
 
   /**
    * Returns whether the acknowledgement covers an unfinished event that its lease does not hold, or
-   * is a renewal with nothing left to renew or past the time limit. Other acknowledgements of
-   * finished events may be retries.
+   * is a renewal past the time limit, or covers only events that have left the queue in another way
+   * than it asks for. Otherwise, it may be a retry.
    */
   boolean isStale(Ack ack) {
     if (ack.type() == AckType.RENEW && exceedsTimeLimit(ack)) {
@@ -145,14 +145,21 @@ public final class QueueView {
     if (countLeased(ack) == ack.count()) {
       return false;
     }
-    if (coversUntakenEvent(ack)
-        || (ack.type() == AckType.RENEW && unfinishedWithin(ack).findAny().isEmpty())) {
+    if (coversUntakenEvent(ack)) {
       return true;
+    }
+    if (ack.lease() != 0 && unfinishedWithin(ack).findAny().isEmpty()) {
+      return ack.type() != AckType.ACCEPT || wasRemoved(ack.first());
     }
     return unfinishedWithin(ack)
         .filter(range -> !holds(ack, range))
         .anyMatch(range ->
             ack.type() != AckType.REJECT || !state.dead.overlaps(range.first(), range.end()));
+  }
+
+  private boolean wasRemoved(long offset) {
+    JobOutcome outcome = state.outcomes.at(offset).orElse(JobOutcome.UNKNOWN);
+    return outcome != JobOutcome.SUCCEEDED && outcome != JobOutcome.UNKNOWN;
   }
 
   /** A worker has a lease on an event that was never taken if a recovery has lost the take. */
@@ -197,7 +204,21 @@ public final class QueueView {
 
   /** Returns how many more events takes may admit. Negative if the queue exceeds its share. */
   long admissibleEvents() {
-    return share.pendingEvents() - state.pendingEvents();
+    return share.pendingEvents() - state.eventsInShare();
+  }
+
+  /** Returns whether dead letters keep the lowest range of an ordered queue from being admitted. */
+  boolean waitsForDeadLetters(@Nullable DeliveryRange lowest) {
+    return lowest != null
+        && state.scan == null
+        && share.isFullOfDeadLetters(state)
+        && lowest.deliveries() == 0
+        && !state.untried.overlaps(lowest.first(), lowest.end());
+  }
+
+  /** Returns whether takes wait for a {@link Recheck}. */
+  boolean isRechecking() {
+    return state.scan != null && state.scan.recheck.isRunning();
   }
 
   /** Returns the time until a take may make progress, which is zero or negative if it can now. */
@@ -205,8 +226,14 @@ public final class QueueView {
     if (hasClockStepped) {
       return 0;
     }
+    if (isRechecking()) {
+      return SHARE_CHECK_MS;
+    }
     if (rules.ordered()) {
-      return Math.max(dueMs(lowestUnfinished()), state.leased.lastDueMs()) - nowMs;
+      DeliveryRange lowest = lowestUnfinished();
+      return waitsForDeadLetters(lowest)
+          ? SHARE_CHECK_MS
+          : Math.max(dueMs(lowest), state.leased.lastDueMs()) - nowMs;
     }
     if (state.leased.size() >= share.leasedRanges()) {
       return dueMs(state.leased.firstDue()) - nowMs;
@@ -238,7 +265,7 @@ public final class QueueView {
 
   /** Counts the events that workers could take now, given the untaken offsets without an event. */
   private long countAvailable(long gaps) {
-    if (timeUntilDueMs() > 0) {
+    if (timeUntilDueMs() > 0 && !isRechecking()) {
       return 0;
     }
     long due = Math.min(countUnadmittedDue(NEVER) - gaps, admissibleEvents());
@@ -272,11 +299,13 @@ public final class QueueView {
     boolean isWaiting =
         scan()
             .map(ScanView::isWaitingForMemory)
-            .orElseGet(
-                () -> !rules.ordered() && admissibleEvents() <= 0 && countUnadmittedDue(1) > 0);
+            .orElseGet(() ->
+                rules.ordered()
+                    ? waitsForDeadLetters(ifDue(lowestUnfinished()))
+                    : admissibleEvents() <= 0 && countUnadmittedDue(1) > 0);
     return isWaiting
         && ifDue(state.untried.firstDue()) == null
-        && 2 * state.leased.eventCount() < state.pendingEvents();
+        && 2 * state.leased.eventCount() < state.eventsInShare();
   }
 
   /** Returns the retrying or leased range that is due or expires first, or null. */

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,21 @@ public record Scan(
   /** The due time of an event whose key or value the filter needs, but which cannot be decoded. */
   public static final long UNDECODABLE = Long.MIN_VALUE + 1;
 
+  /** The due time of an event on which the filter fails. Requires feature level 2. */
+  public static final long FILTER_ERROR = Long.MIN_VALUE + 2;
+
+  /** The due time of an event that is too large for the filter. Requires feature level 2. */
+  public static final long TOO_LARGE = Long.MIN_VALUE + 3;
+
+  /** The reasons of the dead letters that those due times stand for. Checkpoints contain them. */
+  private static final Map<Long, String> FAILURES =
+      Map.of(
+          CORRUPT, QueueState.CORRUPTION_REASON,
+          UNDECODABLE, "the filter needs a key or value that cannot be decoded",
+          FILTER_ERROR,
+              "the filter failed on it: a field has the wrong type, or an element is missing",
+          TOO_LARGE, "the filter failed on it: the event is too large for this filter");
+
   /** The positions that a scan advances. Ordinals are persisted in the journal. */
   public enum Scope {
     /** Those of the listed detached queues. */
@@ -37,7 +53,7 @@ public record Scan(
     /** Also the position that the attached queues share. */
     SHARED,
 
-    /** None: the scan resolves redriven events of the listed queue. */
+    /** None: the scan resolves redriven events of the listed queue, or is its {@link Recheck}. */
     RESCAN
   }
 
@@ -45,16 +61,25 @@ public record Scan(
    * An event that a queue must deliver.
    *
    * @param keyHash the result of {@link #hashKey}, or {@link #NO_KEY} unless ordered by key
-   * @param dueMs the due time in epoch milliseconds, 0 if it has none, {@link #CORRUPT} or {@link
-   *     #UNDECODABLE}
+   * @param dueMs the due time in epoch milliseconds, 0 if it has none, or a constant of this class
+   *     that makes it a dead letter
    */
-  public record Match(long offset, long keyHash, long dueMs) {}
+  public record Match(long offset, long keyHash, long dueMs) {
+    /** Returns why the event must become a dead letter, or null if it is to be delivered. */
+    @Nullable String failure() {
+      return dueMs < 0 ? FAILURES.get(dueMs) : null;
+    }
+
+    boolean isFilterError() {
+      return dueMs == FILTER_ERROR || dueMs == TOO_LARGE;
+    }
+  }
 
   /**
    * The matches of one queue, in offset order.
    *
    * @param endOffset the offset below which the matches are complete
-   * @param errors where its filter failed, in offset order
+   * @param errors where its filter failed, in offset order. Only version 1.0 reports any
    */
   public record QueueMatches(
       long sourceId, long endOffset, List<Match> matches, List<ErrorRun> errors) {}

@@ -100,7 +100,7 @@ public final class ScanTable {
    * @param sharedOffset the replicated position of the attached queues
    * @param resumeOffset where the scan for the attached queues continues
    * @param detached detached queues, beginning with the one whose turn it is
-   * @param rescan a queue that has redriven events
+   * @param rescan a queue that has redriven events, or a new filter for its pending ones
    */
   public record Plan(
       long revision,
@@ -157,7 +157,7 @@ public final class ScanTable {
     List<Request> detached = new ArrayList<>();
     Request rescan = null;
     for (QueueScan queue : selectRunnable(partition, endOffset)) {
-      if (queue.state.requeued.eventCount() == 0) {
+      if (!queue.needsRescan()) {
         if (detached.isEmpty()) {
           partition.runnable.addLast(queue);
         }
@@ -190,7 +190,7 @@ public final class ScanTable {
       } else if (!hasSpace(queue)) {
         candidates.remove();
         partition.full.add(queue);
-      } else if (queue.state.requeued.eventCount() > 0
+      } else if (queue.needsRescan()
           || queue.nextOffset() < endOffset
           || (queue.nextOffset() == endOffset && partition.canAttach())) {
         selected.add(queue);
@@ -200,12 +200,16 @@ public final class ScanTable {
   }
 
   private boolean hasSpace(QueueScan queue) {
-    return memory.eventsToScan(queue)
-        >= Math.clamp(queue.state.pendingEvents() / 4, 1, RESUME_EVENTS);
+    return queue.recheck.isRunning()
+        || memory.eventsToScan(queue)
+            >= Math.clamp(queue.state.pendingEvents() / 4, 1, RESUME_EVENTS);
   }
 
   private static Request rescanRequest(QueueScan queue) {
-    List<DeliveryRange> ranges = queue.state.requeued.within(0, NEVER, MAX_RESCAN_RANGES);
+    List<DeliveryRange> ranges =
+        queue.recheck.isRunning()
+            ? queue.recheck.nextJobs(MAX_RESCAN_RANGES)
+            : queue.state.requeued.within(0, NEVER, MAX_RESCAN_RANGES);
     long endOffset = ranges.getFirst().end();
     for (DeliveryRange range : ranges) {
       if (range.first() - endOffset <= MAX_RESCAN_GAP) {
@@ -325,12 +329,16 @@ public final class ScanTable {
     if (queue == null && !rules.needsScan()) {
       return;
     }
+    boolean isNewFilter = !state.scanRules().filter().equals(rules.filter());
     if (queue == null) {
       queue = new QueueScan(state, partitionOf(key), key.sourceId(), rules);
       state.requeued.addAll(state.cursor.takeAllSkipped(index));
       state.scan = queue;
     }
     queue.rules = rules;
+    if (isNewFilter && !state.isLegacy) {
+      queue.recheck.start();
+    }
     queue.partition.detach(queue);
     if (!rules.needsScan()) {
       queue.partition.unschedule(queue);
@@ -386,7 +394,10 @@ public final class ScanTable {
   private void applyTo(QueueScan queue, Scan scan, QueueMatches found, long nowMs) {
     long maxEvents = memory.admissibleEvents(queue);
     memory.release(queue.key(), queue.state);
-    if (scan.scope() == Scan.Scope.RESCAN) {
+    queue.recheck.endIfComplete();
+    if (queue.recheck.isRunning()) {
+      queue.recheck.apply(scan.fromOffset(), found, nowMs);
+    } else if (scan.scope() == Scan.Scope.RESCAN) {
       queue.applyRescan(scan.fromOffset(), found, maxEvents, nowMs);
     } else {
       queue.applyScan(found, maxEvents, nowMs);

@@ -95,7 +95,7 @@ public final class ScanView {
    */
   public long pendingScanEnd(long maxOffset) {
     long endOffset = Math.min(maxOffset, stableOffset);
-    return !isFull() && countUnscanned(endOffset) > 0 ? endOffset : 0;
+    return scan.recheck.isRunning() || (!isFull() && countUnscanned(endOffset) > 0) ? endOffset : 0;
   }
 
   private boolean isFull() {

@@ -77,7 +77,7 @@ final class Take {
     if (view.hasLease(command.lease())) {
       repeatTake();
     }
-    if (delivered.isEmpty() && mayTake) {
+    if (delivered.isEmpty() && mayTake && !view.isRechecking()) {
       take();
     }
     delivered.sort(DeliveryRange.BY_OFFSET);
@@ -111,7 +111,7 @@ final class Take {
       if (isHeldByThisTake(range)) {
         leaseAgain(range, takeIds);
       } else if (range.dueMs() <= nowMs) {
-        if (!deliver(range)) {
+        if (view.isRechecking() || !deliver(range)) {
           return;
         }
       } else if (takeIds.length < TakeIds.MAX_COUNT) {
@@ -159,8 +159,9 @@ final class Take {
     boolean mayDeliver = delivered.isEmpty() ? state.leased.lastDueMs() <= nowMs : canAddLease();
     DeliveryRange range = mayDeliver ? view.ifDue(view.lowestUnfinished()) : null;
     if (range != null && range.deliveries() == 0 && state.scan == null) {
-      // The lowest event is always admitted, because no pending one can finish before it.
-      long maxEvents = Math.max(admissibleEvents(), delivered.isEmpty() ? 1 : 0);
+      // No pending event can finish before the lowest, so only dead letters may keep it out.
+      boolean mayAdmitOne = delivered.isEmpty() && !view.waitsForDeadLetters(range);
+      long maxEvents = Math.max(admissibleEvents(), mayAdmitOne ? 1 : 0);
       return maxEvents > 0 && deliver(range.slice(0, range.first() + maxEvents));
     }
     return range != null && deliverAfterBackoff(range);
@@ -248,7 +249,7 @@ final class Take {
             range.expiredLease());
     failures.removeForRetry(range.slice(0, suspects.end()));
     state.suspects.add(suspects);
-    state.onRequeued(suspects, nowMs);
+    state.onRequeued(List.of(suspects), nowMs);
     return true;
   }
 

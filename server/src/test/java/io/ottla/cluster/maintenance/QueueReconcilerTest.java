@@ -2,6 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand;
@@ -51,12 +52,12 @@ class QueueReconcilerTest {
       if (step % (steps / 5) == 0) {
         apply(new MetadataCommand.AlterTopic(TOPIC, CONFIG, 3 + step / (steps / 5)));
       }
-      List<DataCommand> commands = incremental.diff(1, 1, table);
+      List<DataCommand> commands = incremental.diff(1, 1, FeatureLevel.V1_0, table);
 
       assertThat(commands)
           .as("seed %s", seed)
           .containsExactlyInAnyOrderElementsOf(
-              new QueueReconciler(metadata::view, () -> true).diff(1, 1, table));
+              new QueueReconciler(metadata::view, () -> true).diff(1, 1, FeatureLevel.V1_0, table));
       commands.forEach(command -> delayed.add((DataCommand.OfQueue) command));
       while (!delayed.isEmpty() && random.nextInt(4) > 0) {
         DataCommand.OfQueue command = delayed.remove(random.nextInt(delayed.size()));

@@ -45,6 +45,7 @@ import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Reschedule;
 import io.ottla.state.queue.Resend;
 import io.ottla.state.queue.RestoreState;
 import io.ottla.state.queue.RetryPolicy;
@@ -203,6 +204,39 @@ class DataGroupFormatsTest {
         new DataCommand.OfQueue(
             key, new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("", true))),
         new DataCommand.OfQueue(key, new Backfill("", 2, new Resend(List.of(1L)))));
+  }
+
+  @Test
+  void upgradedQueuesMatchGoldenFile() throws IOException {
+    verify(Golden.named("upgraded-queues"), commandsWithUpgrade());
+  }
+
+  /** Ends with a dead letter, a retry, and a leased job that an unfinished recheck has rejected. */
+  private static List<DataCommand> commandsWithUpgrade() {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    var rules = new QueueCommand.QueueRules(60_000, RetryPolicy.DEFAULT, false, 0);
+    var take =
+        new QueueCommand.AckAndTake(rules, 5, 4, QueueCommand.TakeMode.NEW, false, List.of(), 1);
+    var release = List.of(new Ack(AckType.RELEASE, 5, 1, 4, 9000, "failed"));
+    var matches =
+        List.of(
+            new Scan.Match(1, Scan.NO_KEY, Scan.FILTER_ERROR),
+            new Scan.Match(2, Scan.NO_KEY, Scan.TOO_LARGE));
+    var found = new Scan.QueueMatches(9, 3, matches, List.of());
+
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
+        new Append(ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d"), Optional.empty()),
+        new DataCommand.OfQueue(key, Opens.of(0, false, 1)),
+        new DataCommand.OfQueue(key, new QueueCommand.Upgrade()),
+        new DataCommand.OfQueue(key, take),
+        new DataCommand.OfQueue(key, QueueCommand.AckAndTake.ofAcks(rules, release)),
+        new DataCommand.OfQueue(key, new Reschedule(0, List.of(2L, 3L))),
+        new DataCommand.OfQueue(
+            key,
+            new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("value > 1", false))),
+        new DataCommand.OfQueue(
+            key.withSource(0), new Scan(1, Scan.Scope.RESCAN, 0, 3, List.of(found))));
   }
 
   @Test
@@ -496,6 +530,7 @@ class DataGroupFormatsTest {
                 commandsWithIds(),
                 commandsWithQueues(),
                 commandsWithScans(),
+                commandsWithUpgrade(),
                 commandsWithLostJobs(),
                 commandsWithRestoredQueues(),
                 commandsWithJobChanges(),

@@ -42,6 +42,7 @@ final class JobFixture {
   /** Whether each command is followed by a check, whose time is linear in the state. */
   boolean checksInvariants;
 
+  long startOffset;
   long nowMs = 6_000_000;
 
   /** The sum of the steps of the wall clock, which is {@link #nowMs}. */
@@ -110,7 +111,8 @@ final class JobFixture {
     return new ClockReading(nowMs - skewMs, nowMs);
   }
 
-  void trim(long startOffset) {
+  void trim(long offset) {
+    startOffset = offset;
     List.of(table, replica).forEach(queues -> queues.trim(key.topicId(), 0, startOffset));
   }
 

@@ -136,7 +136,7 @@ class JobOutcomesTest {
             .mapToObj(i -> DeliveryRange.unleased(2 * i, 2 * i + 1, 0, 0))
             .toList());
 
-    assertThat(outcomes.heapBytes()).isLessThanOrEqualTo(JobOutcomes.MAX_BYTES);
+    assertThat(outcomes.heapBytes()).isLessThanOrEqualTo(JobOutcomes.LEGACY_MAX_BYTES);
     assertThat(LongStream.range(0, 20_000).mapToObj(i -> outcomes.at(2 * i).orElseThrow()))
         .containsOnly(UNKNOWN, CANCELLED)
         .startsWith(UNKNOWN)

@@ -315,6 +315,11 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
+  public int featureLevel() {
+    return context.featureLevel().getAsInt();
+  }
+
+  @Override
   public boolean isMultiNode() {
     return mode.isMultiNode();
   }

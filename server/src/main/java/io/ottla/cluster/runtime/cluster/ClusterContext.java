@@ -11,6 +11,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.storage.segment.SegmentCache;
 import java.util.function.BiFunction;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -35,5 +36,6 @@ public record ClusterContext(
     boolean isMultiNode,
     PeerQueries peers,
     Supplier<RestoreLog> restores,
+    IntSupplier featureLevel,
     SafeMode safeMode,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

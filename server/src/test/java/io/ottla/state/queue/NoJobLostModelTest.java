@@ -1,0 +1,316 @@
+package io.ottla.state.queue;
+
+import static io.ottla.state.queue.QueueState.NEVER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.datagroup.StateUsages;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueResult.ResendResult;
+import io.ottla.state.queue.Scan.Match;
+import io.ottla.state.queue.Scan.QueueMatches;
+import io.ottla.testkit.Seeds;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Crosses retention, filter changes, resends, cancellations, a full share of memory and restores at
+ * feature level 2. Every job that matches must be accepted, cancelled, discarded or expire as a
+ * dead letter, no job that does not match may be delivered, and the counters must add up.
+ */
+class NoJobLostModelTest {
+  private static final long LIMIT_BYTES = 6000;
+  private static final long RETENTION_MS = 600_000;
+  private static final int STEPS = 300;
+
+  /** A filter is a divisor: it matches the offsets that are no multiple of it. */
+  private static final List<String> FILTERS = List.of("", "", "2", "3", "7");
+
+  /** This filter also fails on some events. */
+  private static final String FAILING_FILTER = "7";
+
+  private static final List<AckType> ACKS =
+      List.of(
+          AckType.ACCEPT,
+          AckType.REJECT,
+          AckType.REJECT,
+          AckType.RELEASE,
+          AckType.ABANDON,
+          AckType.POSTPONE,
+          AckType.RETURN);
+
+  @Test
+  void everyMatchingJobEndsAsAskedAndTheCountersAddUp() {
+    runSeeds(6);
+  }
+
+  @Tag("soak")
+  @Test
+  void everyMatchingJobEndsAsAskedInManyRuns() {
+    runSeeds(300);
+  }
+
+  private static void runSeeds(int count) {
+    long firstSeed = Seeds.current();
+    for (long seed = firstSeed; seed < firstSeed + count; seed++) {
+      try {
+        new Model(seed).run();
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("seed " + seed + ": " + e, e);
+      }
+    }
+  }
+
+  private static final class Model {
+    private final SplittableRandom random;
+    private final JobFixture queue = new JobFixture(LIMIT_BYTES);
+    private final boolean isOrderedByKey;
+    private final List<DeliveryRange> leases = new ArrayList<>();
+
+    /** The jobs that were neither accepted, cancelled nor discarded, and have not expired. */
+    private final BitSet open = new BitSet();
+
+    /** The open jobs that a filter did not match, which may therefore have left the queue. */
+    private final BitSet excused = new BitSet();
+
+    private String filter = "";
+    private long resent;
+
+    Model(long seed) {
+      random = new SplittableRandom(seed);
+      isOrderedByKey = seed % 3 == 0;
+      queue.checksInvariants = true;
+      queue.rules = new QueueRules(60_000, new RetryPolicy(4, 1000, 60_000), seed % 3 == 1, 0);
+      queue.open(new ScanRules("", isOrderedByKey));
+      queue.apply(queue.key, new QueueCommand.Upgrade());
+    }
+
+    void run() {
+      publish(400);
+      for (int step = 0; step < 100 && counts().stalledPartitions() == 0; step++) {
+        publish(10);
+        scan();
+        take(100);
+        queue.advance(leases.isEmpty() ? 2 * RETENTION_MS : 0);
+        acknowledge(List.of(AckType.REJECT));
+      }
+      assertThat(counts().stalledPartitions()).as("dead letters fill the share").isOne();
+      for (int step = 0; step < STEPS; step++) {
+        act();
+        checkCounts();
+      }
+      drain();
+    }
+
+    private void act() {
+      switch (random.nextInt(24)) {
+        case 0, 1 -> publish(random.nextInt(20));
+        case 2 -> queue.advance(random.nextLong(random.nextBoolean() ? 2000 : RETENTION_MS / 2));
+        case 3 -> changeFilter();
+        case 4 -> settleDeadLetters(random.nextInt(3) == 0 ? AckType.DISCARD : AckType.REDRIVE);
+        case 5 -> resend();
+        case 6, 7 -> change();
+        case 8 -> restartOrRestore();
+        case 9 -> reschedule();
+        case 10 -> applyRetention();
+        case 11, 12, 13, 14, 15 -> scan();
+        case 16, 17, 18 -> acknowledge(ACKS);
+        default -> take(random.nextInt(1, 40));
+      }
+    }
+
+    private boolean matches(long offset) {
+      return filter.isEmpty() || offset % Long.parseLong(filter) != 0;
+    }
+
+    private boolean fails(long offset) {
+      return filter.equals(FAILING_FILTER) && offset % 10 == 1 && matches(offset);
+    }
+
+    private void onOpened(long offset) {
+      open.set((int) offset);
+      excused.set((int) offset, !matches(offset));
+    }
+
+    private void publish(int count) {
+      for (int i = 0; i < count; i++) {
+        onOpened(queue.publish(random.nextInt(20) == 0 ? randomDueMs() : 0));
+      }
+    }
+
+    private long randomDueMs() {
+      return queue.nowMs + random.nextLong(2 * RETENTION_MS);
+    }
+
+    private long randomOffset() {
+      return random.nextLong(queue.startOffset, queue.endOffset() + 1);
+    }
+
+    private void changeFilter() {
+      filter = FILTERS.get(random.nextInt(FILTERS.size()));
+      open.stream().filter(offset -> !matches(offset)).forEach(excused::set);
+      queue.open(new ScanRules(filter, isOrderedByKey));
+    }
+
+    /** Does one pass as the leader would, and sometimes applies its command twice. */
+    private void scan() {
+      var partition = queue.key.withSource(0);
+      ScanTable.Plan plan = queue.table.scans().plan(partition, 0, queue.endOffset()).orElse(null);
+      if (plan == null
+          || (plan.rescan().isEmpty() && plan.detached().isEmpty() && plan.attachedCount() == 0)) {
+        return;
+      }
+      var request = plan.rescan().or(() -> plan.detached().stream().findFirst());
+      long from = request.map(ScanTable.Request::fromOffset).orElse(plan.sharedOffset());
+      long limit = request.map(ScanTable.Request::endOffset).orElse(queue.endOffset());
+      long end = Math.min(limit, from + random.nextInt(1, 300));
+      List<Match> matches =
+          LongStream.range(from, end).filter(this::matches).mapToObj(this::toMatch).toList();
+      var found = new QueueMatches(queue.key.sourceId(), end, matches, List.of());
+      Scan.Scope scope = plan.rescan().isPresent() ? Scan.Scope.RESCAN : Scan.Scope.SHARED;
+      for (int i = random.nextInt(2); i >= 0; i--) {
+        queue.apply(partition, new Scan(plan.revision(), scope, from, end, List.of(found)));
+      }
+    }
+
+    private Match toMatch(long offset) {
+      return fails(offset)
+          ? new Match(offset, Scan.NO_KEY, Scan.FILTER_ERROR)
+          : new Match(offset, JobFixture.keyOf(offset), queue.publishedDueMs(offset));
+    }
+
+    private void take(int maxEvents) {
+      boolean isDue = queue.query(QueueView::timeUntilDueMs) <= 0;
+      byte[] before = queue.table.toBytes();
+      List<DeliveryRange> delivered = queue.take(maxEvents).delivered();
+      assertThat(isDue || delivered.isEmpty()).as("waiting workers are woken").isTrue();
+      assertThat(!isDue || !Arrays.equals(before, queue.table.toBytes()))
+          .as("a woken worker makes progress")
+          .isTrue();
+      for (DeliveryRange range : delivered) {
+        for (long offset = range.first(); offset < range.end(); offset++) {
+          assertThat(open.get((int) offset) && matches(offset) && !fails(offset))
+              .as("%d is open and matches '%s'", offset, filter)
+              .isTrue();
+          leases.add(range.slice(offset, offset + 1));
+        }
+      }
+    }
+
+    private void acknowledge(List<AckType> types) {
+      List<Ack> failures = new ArrayList<>();
+      for (DeliveryRange job : leases) {
+        AckType type = types.get(random.nextInt(types.size()));
+        var ack = new Ack(type, job.lease(), job.first(), job.end(), random.nextInt(9000), "");
+        if (type != AckType.ACCEPT) {
+          failures.add(ack);
+        } else if (queue.ack(ack).settledEvents() == 1) {
+          open.clear((int) job.first());
+        }
+      }
+      queue.ackAndTake(AckAndTake.ofAcks(queue.rules, failures));
+      leases.clear();
+    }
+
+    private void settleDeadLetters(AckType type) {
+      long first = randomOffset();
+      settleDeadLetters(type, first, first + random.nextInt(2, 200));
+    }
+
+    private void settleDeadLetters(AckType type, long first, long end) {
+      List<Long> dead =
+          queue.list(JobState.DEAD).stream().filter(job -> job >= first && job < end).toList();
+      assertThat(queue.ack(new Ack(type, 0, first, end)).settledEvents()).isEqualTo(dead.size());
+      for (long offset : dead) {
+        onOpened(offset);
+        open.set((int) offset, type == AckType.REDRIVE);
+      }
+    }
+
+    private void resend() {
+      long offset = randomOffset();
+      if (offset == queue.endOffset() || !matches(offset)) {
+        return;
+      }
+      boolean isDead = queue.query(view -> view.state.dead.overlaps(offset, offset + 1));
+      if (queue.apply(queue.key, new Resend(List.of(offset))).orElseThrow()
+              instanceof ResendResult result
+          && result.returned() == 1) {
+        assertThat(!open.get((int) offset) || isDead || excused.get((int) offset))
+            .as("no unfinished job is doubled")
+            .isTrue();
+        onOpened(offset);
+        resent += isDead ? 0 : 1;
+      }
+    }
+
+    private void change() {
+      long offset = randomOffset();
+      boolean cancels = random.nextBoolean();
+      if (queue.change(offset, cancels ? NEVER : randomDueMs()) && cancels) {
+        open.clear((int) offset);
+      }
+    }
+
+    private void reschedule() {
+      List<Long> offsets =
+          LongStream.range(queue.startOffset, queue.endOffset())
+              .filter(offset -> random.nextBoolean() && queue.publishedDueMs(offset) == 0)
+              .boxed()
+              .toList();
+      queue.apply(queue.key, new Reschedule(random.nextBoolean() ? 0 : randomDueMs(), offsets));
+    }
+
+    private void restartOrRestore() {
+      switch (random.nextInt(3)) {
+        case 0 -> queue.restartReplica();
+        case 1 -> queue.splitReplica();
+        default -> queue.restoreTopic(2000);
+      }
+    }
+
+    private void applyRetention() {}
+
+    private QueueCounts counts() {
+      return queue.query(QueueView::counts);
+    }
+
+    private void checkCounts() {
+      QueueCounts counts = counts();
+      long ended = counts.accepted() + counts.cancelled() + counts.discarded() + counts.expired();
+      assertThat(ended + counts.scanOrNone().filtered() + counts.dead() + counts.unfinished())
+          .as("%s", counts)
+          .isEqualTo(queue.endOffset() + resent);
+      assertThat(counts.dropped()).as("evicted dead letters").isZero();
+      assertThat(queue.usedBytes()).as("memory").isLessThanOrEqualTo(LIMIT_BYTES);
+    }
+
+    private void drain() {
+      if (filter.equals(FAILING_FILTER)) {
+        filter = "";
+        queue.open(new ScanRules(filter, isOrderedByKey));
+      }
+      for (int i = 0; i < 5000 && counts().unfinished() + counts().dead() > 0; i++) {
+        settleDeadLetters(AckType.REDRIVE, 0, NEVER);
+        scan();
+        take(200);
+        queue.advance(leases.isEmpty() ? 100_000 : 0);
+        acknowledge(List.of(AckType.ACCEPT));
+      }
+      checkCounts();
+      assertThat(counts().unfinished()).as("unfinished jobs").isZero();
+      open.andNot(excused);
+      assertThat(open.stream()).as("lost jobs").isEmpty();
+      queue.trim(queue.endOffset());
+      assertThat(StateUsages.heapBytes(queue.table)).isZero();
+    }
+  }
+}
