@@ -1,8 +1,15 @@
 package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.directory.identity.ClusterFiles;
+import io.ottla.cluster.directory.identity.DeploymentFiles;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.DirectoryTrees;
 import io.ottla.testkit.stability.Releases;
 import java.io.IOException;
@@ -13,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -41,6 +49,59 @@ class GoldenDataTest {
       assertThat(server.api().get("/topic/orders").status()).isEqualTo(401);
       GoldenContents.verify(api);
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void raisingTheFeatureLevelKeepsTheContentsOfARelease(Path zip) throws Exception {
+    unpack(zip, "data", "bucket");
+
+    try (var server = start("--backup-interval=1s")) {
+      server.post("/feature/upgrade", "{'level':%s}".formatted(FeatureLevel.LATEST)).expect(200);
+      Cluster cluster = server.wiring().deployment.onlineClusters().getFirst();
+      await()
+          .until(() ->
+              server.api().get("/queue/mails").status() == 200
+                  && cluster.dataGroups().stream()
+                      .allMatch(group ->
+                          group
+                              .localLeader()
+                              .filter(leader -> leader.queues().legacyKeys().isEmpty())
+                              .isPresent()));
+
+      GoldenContents.verify(server.api());
+    }
+  }
+
+  @Test
+  void lowerLevelListsItsMissingGuaranteesAndRefusesANewerBackup() throws Exception {
+    BucketDirectories.initialize(directory.resolve("bucket"));
+    try (var server =
+        InProcessServer.start(
+            directory.resolve("newer"), "--bucket=" + directory.resolve("bucket"))) {
+      server.post("/cluster", "{'name':'main','num_brokers':1}").expect(201);
+      server.post("/topic", "{'name':'t','partitions':1}").expect(201);
+      server.wiring().deployment.onlineClusters().getFirst().backup().backUpNow(false);
+    }
+    var disk = new SystemDisk();
+    List<Path> data = List.of(Files.createDirectory(directory.resolve("data")));
+    DeploymentFiles.open(disk, data, new ClusterFiles(disk, data))
+        .setFeatureLevel(FeatureLevel.V1_0);
+
+    try (var server = start("--backup-interval=1s")) {
+      assertThat(problemCodes(server)).contains("feature_level_low");
+      assertThat(server.restore("{'take_over':true}").expect(422).toString())
+          .contains("ottla feature upgrade");
+
+      server.post("/feature/upgrade", "{'level':%s}".formatted(FeatureLevel.LATEST)).expect(200);
+
+      assertThat(problemCodes(server)).doesNotContain("feature_level_low");
+      server.restore("{'take_over':true}").expect(201);
+    }
+  }
+
+  private static List<String> problemCodes(InProcessServer server) throws Exception {
+    return server.api().get("/problems").expect(200).findValuesAsString("code");
   }
 
   @ParameterizedTest

@@ -11,6 +11,7 @@ import io.ottla.cluster.backup.archive.ObjectKeys;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.cluster.backup.archive.WalObject;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.ClusterView;
@@ -377,7 +378,8 @@ final class RestorePointWriter {
                 : newest.map(RestorePoint::collectedAtMs).orElse(timeMs),
             newest.map(last -> last.counters().max(counters)).orElse(counters),
             groups,
-            wal);
+            wal,
+            Math.max(FeatureLevel.V1_0, host.featureLevel()));
     transitionTo(new InDoubt(restorePoint, state));
     settle();
     return restorePoint;

@@ -2,6 +2,7 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster.OfflineState;
@@ -122,6 +123,7 @@ public final class DescribeProblems {
     }
     if (authorization.isUnlimited()) {
       problems.addAll(overdueBackupErasures());
+      missingGuarantees().ifPresent(problems::add);
       reports.values().forEach(report -> problems.addAll(report.privilegedProblems()));
       securityWarnings.forEach(
           text -> problems.add(HealthProblem.of(ProblemKind.INSECURE, Resource.DEPLOYMENT, text)));
@@ -150,6 +152,19 @@ public final class DescribeProblems {
       }
     }
     return List.copyOf(selected.values());
+  }
+
+  private Optional<HealthProblem> missingGuarantees() {
+    if (deployment.featureLevel() != FeatureLevel.V1_0) {
+      return Optional.empty();
+    }
+    String summary =
+        "The feature level is 1, so dead letters can be evicted and expire with their events, a new"
+            + " filter does not apply to waiting jobs, and a resend can repeat cancelled jobs.";
+    return Optional.of(
+        HealthProblem.of(ProblemKind.FEATURE_LEVEL_LOW, Resource.DEPLOYMENT, summary)
+            .withCommand("feature list")
+            .withCommand("feature upgrade"));
   }
 
   private boolean hasDamagedCluster() {

@@ -41,6 +41,9 @@ public enum ProblemKind {
   NODE_DEGRADED(Severity.WARNING, "Look for details in this node's log."),
   INSECURE(
       Severity.WARNING, "Enable TLS and authentication, or listen only on the loopback address."),
+  FEATURE_LEVEL_LOW(
+      Severity.WARNING,
+      "Once every node runs this version, and you no longer need to downgrade, raise the level."),
   /** Since: it stopped or failed. */
   BROKER_DOWN(Severity.WARNING, "Start it. Until then, the cluster tolerates fewer failures."),
   /** Other brokers still accept events. Since: as for {@link #PUBLISHING_REJECTED}. */
@@ -92,8 +95,9 @@ public enum ProblemKind {
           + " and run the retrying events."),
   STALLED(
       Severity.ERROR,
-      "Retrying, delayed or blocked jobs fill its share of memory, so later jobs wait in the topic."
-          + " Fix or cancel those jobs, or clear a blocked key. If it has few, other queues have"
+      "Dead letters, or retrying, delayed or blocked jobs, fill its share of memory, so later jobs"
+          + " wait in the topic. Redrive or discard the dead letters, fix or cancel the other"
+          + " jobs, or clear a blocked key. If it has few, other queues have"
           + " reduced its share: start with the largest holder of the limit queue_state."),
   UNREADABLE(
       Severity.ERROR,

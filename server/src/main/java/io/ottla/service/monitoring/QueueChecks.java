@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Finds the problems of queues and webhooks: the condition that a {@link QueueHealth} or {@link
@@ -149,8 +150,7 @@ final class QueueChecks {
           case NO_WORKERS ->
               described(queue, ProblemKind.NO_WORKERS, "has no workers: " + unfinished(counts))
                   .withSince(lastSeen(queue, LastSeen::workerMs));
-          case STALLED ->
-              described(queue, ProblemKind.STALLED, "is stalled: " + unfinished(counts));
+          case STALLED -> stalled(queue, counts);
           case UNREADABLE ->
               described(queue, ProblemKind.UNREADABLE, "cannot read some of its events");
           case FAILING ->
@@ -163,6 +163,21 @@ final class QueueChecks {
           // An open transaction is a problem of its topic.
           case DEAD_LETTERS, RETRYING, OPEN_TRANSACTION, OK -> null;
         });
+  }
+
+  /** Names the kind of job that takes the most of the queue's share of memory. */
+  private static HealthProblem stalled(ServedQueue queue, QueueCounts counts) {
+    var largest =
+        Stream.of(
+                Map.entry("dead letter", counts.dead()),
+                Map.entry("retrying job", counts.retrying()),
+                Map.entry("blocked job", counts.scanOrNone().blocked()),
+                Map.entry("delayed job", counts.scheduled()))
+            .max(Map.Entry.comparingByValue())
+            .orElseThrow();
+    String cause = HealthProblem.count(largest.getValue(), largest.getKey());
+    return described(
+        queue, ProblemKind.STALLED, "is stalled by %s: %s".formatted(cause, unfinished(counts)));
   }
 
   private static String unfinished(QueueCounts counts) {

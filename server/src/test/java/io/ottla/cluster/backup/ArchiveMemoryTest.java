@@ -15,6 +15,7 @@ import io.ottla.cluster.backup.archive.Snapshot;
 import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.cluster.backup.archive.WalObject;
 import io.ottla.cluster.backup.restore.SelectedBackup;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.bucket.Content;
@@ -229,7 +230,8 @@ class ArchiveMemoryTest {
               0,
               new RestorePoint.Counters(1, 0, 0),
               groups,
-              wal);
+              wal,
+              FeatureLevel.V1_0);
       assertThat(archive.commit(restorePoint)).isTrue();
       return restorePoint;
     }

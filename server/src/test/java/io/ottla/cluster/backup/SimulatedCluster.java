@@ -5,6 +5,7 @@ import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.GroupCut;
 import io.ottla.cluster.backup.archive.RestoreChain;
 import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
@@ -374,6 +375,11 @@ final class SimulatedCluster {
   }
 
   private final class Host implements BackupHost, PeerQueries {
+    @Override
+    public int featureLevel() {
+      return FeatureLevel.LATEST;
+    }
+
     private final int id;
     private final WriteBarrier barrier = new WriteBarrier();
 

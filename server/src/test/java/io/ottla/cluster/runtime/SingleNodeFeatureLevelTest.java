@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SingleNodeFeatureLevelTest {
-  /** Before the second release, this level exists only in tests. */
   private static final int OLD_LEVEL = FeatureLevel.LATEST - 1;
 
   @TempDir private Path data;

@@ -83,6 +83,34 @@ class StalledQueueTest {
   }
 
   @Test
+  void deadLettersStallTheQueueUntilTheyAreDiscarded() {
+    long changed = 0;
+    while (changed < nextOffset - 1) {
+      long count =
+          post("/queue/q/reschedule", "{'state':'retrying','delay_ms':0}")
+              .ok(200)
+              .get("count")
+              .asLong();
+      assertThat(count).isPositive();
+      changed += count;
+    }
+    long rejected = 0;
+    for (JsonNode taken = take(); !taken.get("events").isEmpty(); taken = take()) {
+      post("/queue/q/ack", "{'reject':" + taken.get("lease") + "}").ok(200);
+      rejected += taken.get("events").size();
+    }
+
+    JsonNode queue = api.get("/queue/q").ok(200);
+    assertThat(queue.get("dead").asLong()).isEqualTo(rejected).isEqualTo(nextOffset);
+    assertThat(queue.get("stalled").asBoolean()).isTrue();
+    assertThat(api.get("/problems?type=queue").ok(200).findValuesAsString("summary"))
+        .anyMatch(summary -> summary.contains("is stalled by " + nextOffset + " dead letters"));
+
+    post("/queue/q/discard", "{'all':true}").ok(200);
+    assertThat(take().get("events")).isNotEmpty();
+  }
+
+  @Test
   void shareConsumerThatAcceptsAJobAcquiresTheNextOne() throws IOException {
     ServingCluster cluster = server.deployment().cluster(Optional.empty());
     var broker = new ListenerBroker(cluster, cluster.endpoints().getFirst().id());

@@ -18,6 +18,7 @@ import tools.jackson.core.util.JsonParserDelegate;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.deser.BeanDeserializerBuilder;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.json.JsonMapper;
@@ -31,9 +32,13 @@ import tools.jackson.databind.module.SimpleModule;
  * }</pre>
  *
  * {@code version} is the {@link FormatVersion}. {@code level} is the feature level that a build
- * must support to restore the content, including the entries and checkpoints that it references.
+ * must support to restore the content, including the entries and checkpoints that a restore point
+ * references. A snapshot is only found through one.
  */
 final class ArchiveJson {
+  /** The name under which a record is given the level of its header. */
+  static final String LEVEL = "level";
+
   private static final int HEADER_BYTES = header(ByteBuffer.allocate(0)).length;
   private static final Pattern BODY_START =
       Pattern.compile("\"version\":(\\d{1,9}),\"level\":(\\d{1,9}),\"content\":");
@@ -50,9 +55,10 @@ final class ArchiveJson {
   private ArchiveJson() {}
 
   static byte[] encode(Object content) {
+    int level = content instanceof RestorePoint point ? point.level() : FeatureLevel.V1_0;
     String text =
         "\"version\":%s,\"level\":%s,\"content\":%s}"
-            .formatted(FormatVersion.CURRENT, FeatureLevel.V1_0, JSON.writeValueAsString(content));
+            .formatted(FormatVersion.CURRENT, level, JSON.writeValueAsString(content));
     byte[] body = text.getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.allocate(HEADER_BYTES + body.length)
         .put(header(ByteBuffer.wrap(body)))
@@ -90,13 +96,17 @@ final class ArchiveJson {
       throw new UnsupportedArchiveException(
           key, "was written by an older build of Ottla: use that build to restore it");
     }
-    if (version > FormatVersion.CURRENT || Integer.parseInt(start.group(2)) > FeatureLevel.LATEST) {
+    int level = Integer.parseInt(start.group(2));
+    if (version > FormatVersion.CURRENT || level > FeatureLevel.LATEST) {
       throw new UnsupportedArchiveException(key, "requires a newer version of Ottla");
     }
     int contentBytes = Math.max(0, bodyBytes - start.end() - 1);
     try (var parser =
         new StrictParser(JSON.createParser(bytes, HEADER_BYTES + start.end(), contentBytes))) {
-      T content = JSON.readValue(parser, type);
+      T content =
+          JSON.readerFor(type)
+              .with(new InjectableValues.Std().addValue(LEVEL, level))
+              .readValue(parser);
       if (content == null) {
         throw new DamagedArchiveException(key, "has no content");
       }

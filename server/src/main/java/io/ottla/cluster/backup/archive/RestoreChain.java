@@ -220,7 +220,8 @@ public record RestoreChain(
         restorePoint.collectedAtMs(),
         newest.orElse(restorePoint).counters().max(used),
         restorePoint.groups(),
-        wal);
+        wal,
+        restorePoint.level());
   }
 
   @Override

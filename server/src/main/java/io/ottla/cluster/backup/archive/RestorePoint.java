@@ -2,7 +2,9 @@ package io.ottla.cluster.backup.archive;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonProperty.Access;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.time.Instant;
 import java.util.List;
@@ -28,6 +30,8 @@ import java.util.UUID;
  * @param collectedAtMs when the latest garbage collection began, by the guarded clock
  * @param groups group k is at index k, so the metadata group is first
  * @param wal the entries since the parent, in journal order for each group
+ * @param level the feature level that its content may need. {@link ArchiveJson} stores it in the
+ *     header
  */
 public record RestorePoint(
     @JsonProperty("number") long number,
@@ -41,7 +45,10 @@ public record RestorePoint(
     @JsonProperty("collected_at_ms") long collectedAtMs,
     @JsonProperty("counters") Counters counters,
     @JsonProperty("groups") List<GroupCut> groups,
-    @JsonProperty("wal") List<WalObject> wal) {
+    @JsonProperty("wal") List<WalObject> wal,
+    @JacksonInject(ArchiveJson.LEVEL)
+        @JsonProperty(value = ArchiveJson.LEVEL, access = Access.WRITE_ONLY)
+        int level) {
   public RestorePoint {
     if (groups.size() > ClusterIdentity.MAX_BROKERS + 1) {
       throw new IllegalArgumentException("a cluster cannot have " + groups.size() + " groups");
@@ -110,7 +117,8 @@ public record RestorePoint(
         collectedAtMs,
         counters,
         groups,
-        List.of());
+        List.of(),
+        level);
   }
 
   /** Estimates the heap for {@link #wal}. */
@@ -162,7 +170,8 @@ public record RestorePoint(
         nowMs,
         counters,
         groups,
-        List.of());
+        List.of(),
+        level);
   }
 
   private RestorePoint repeatAfter(
@@ -179,7 +188,8 @@ public record RestorePoint(
         newest.collectedAtMs,
         newest.counters.max(raised),
         groups,
-        List.of());
+        List.of(),
+        level);
   }
 
   /** Returns the cuts of all groups but the metadata group. */

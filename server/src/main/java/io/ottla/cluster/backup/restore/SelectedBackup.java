@@ -147,7 +147,8 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
           intact.collectedAtMs(),
           intact.counters(),
           intact.groups(),
-          List.of());
+          List.of(),
+          intact.level());
     }
   }
 
@@ -363,6 +364,18 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
       readNewestMetadata().ifPresent(view -> known.addAll(view.backupDamage().objects()));
     }
     return known.stream().map(DamagedObject::key).collect(Collectors.toSet());
+  }
+
+  /**
+   * Throws unless a deployment at the given feature level may store this restore point's formats.
+   */
+  public void requireLevel(int featureLevel) {
+    int needed = chain.restorePoint().level();
+    if (featureLevel < needed) {
+      throw new ServiceException(
+          ErrorCode.INVALID_FEATURE_LEVEL,
+          "the backup needs feature level %s: run ottla feature upgrade first".formatted(needed));
+    }
   }
 
   /** Throws if a restore point has appeared since this backup was selected. */

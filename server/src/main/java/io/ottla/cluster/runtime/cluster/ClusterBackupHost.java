@@ -160,4 +160,9 @@ record ClusterBackupHost(
         .completeOnTimeout(false, COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .join();
   }
+
+  @Override
+  public int featureLevel() {
+    return cluster.featureLevel();
+  }
 }

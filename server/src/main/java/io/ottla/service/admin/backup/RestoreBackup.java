@@ -252,6 +252,7 @@ public final class RestoreBackup {
           audit
               .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
               .with("restore_point", point.summary().restorePoint());
+          point.requireLevel(deployment.featureLevel());
           return copyTopics(point, selector, request, run);
         };
     SelectedBackup.Operation<Outcome> select =

@@ -6476,8 +6476,9 @@ components:
             - `topic_compacted`: a topic is compacted, and queues consume a topic of its name.
             - `compression_unavailable`: the server cannot load the library for a codec that the backup uses.
             - `disk_full`: the restored data does not fit on a disk.
+            - `invalid_feature_level`: the backup was written at a higher feature level than that of this deployment.
             - `restore_failed`: `detail` gives the cause, such as a restart of the server.
-          x-codes: [backup_fenced, backup_not_found, backup_running, bucket_unavailable, cluster_exists, compression_unavailable, damaged_backup, disk_full, restore_failed, topic_compacted, topic_exists, topic_not_found]
+          x-codes: [backup_fenced, backup_not_found, backup_running, bucket_unavailable, cluster_exists, compression_unavailable, damaged_backup, disk_full, invalid_feature_level, restore_failed, topic_compacted, topic_exists, topic_not_found]
           required: [status, code, detail, retriable]
           properties:
             type: {type: string}
@@ -6794,6 +6795,7 @@ components:
             - node_unreachable
             - node_degraded
             - insecure
+            - feature_level_low
             - broker_down
             - disk_full
             - disk_low

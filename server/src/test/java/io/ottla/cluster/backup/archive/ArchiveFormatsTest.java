@@ -3,6 +3,7 @@ package io.ottla.cluster.backup.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.replication.api.TestEntries;
 import io.ottla.testkit.Golden;
@@ -32,7 +33,8 @@ class ArchiveFormatsTest {
           4,
           new RestorePoint.Counters(5, 6, 7),
           List.of(new GroupCut(0, 5, 9, 10, new SnapshotRef(OBJECT, 8, 11, 12), 13)),
-          List.of(new WalObject(OBJECT, List.of(new WalObject.Range(0, 8, 9, 1)))));
+          List.of(new WalObject(OBJECT, List.of(new WalObject.Range(0, 8, 9, 1)))),
+          FeatureLevel.V1_0);
 
   @Test
   void objectsMatchTheirGoldenFile() throws IOException {

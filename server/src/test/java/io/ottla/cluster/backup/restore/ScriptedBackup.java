@@ -10,6 +10,7 @@ import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.Snapshot;
 import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.cluster.backup.archive.WalObject;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Checkpoint;
@@ -236,7 +237,8 @@ final class ScriptedBackup {
             0,
             new RestorePoint.Counters(1, 0, 0),
             cuts,
-            List.of(new WalObject(object, ranges)));
+            List.of(new WalObject(object, ranges)),
+            FeatureLevel.V1_0);
     assertThat(archive.commit(restorePoint)).isTrue();
     return restorePoint;
   }

@@ -11,6 +11,7 @@ import io.ottla.cluster.backup.archive.ObjectKeys;
 import io.ottla.cluster.backup.archive.ObjectRef;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.WalObject;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
@@ -266,7 +267,8 @@ class SelectedBackupTest {
             0,
             first.counters(),
             first.groups(),
-            List.of(wal));
+            List.of(wal),
+            FeatureLevel.V1_0);
     assertThat(backup.archive.commit(forged)).isTrue();
 
     assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
@@ -340,7 +342,8 @@ class SelectedBackupTest {
             0,
             last.counters(),
             last.groups(),
-            List.of());
+            List.of(),
+            FeatureLevel.V1_0);
     assertThat(backup.archive.commit(oldest)).isTrue();
 
     assertThat(backup.archive.oldest(oldest.deleted(1))).isEqualTo(oldest);
