@@ -189,9 +189,13 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual([status, expired], ['no_topic', 2]);
   });
 
-  await it('removes the jobs of a queue only by force', async ({ ottla, name }) => {
+  await it('removes the jobs of a queue only by force', async ({ ottla, name, stop }) => {
     await ottla.queues.create(name, { topics: [name] });
     await fill(name, range(2));
+    await ottla.work(name, () => {
+      stop.abort();
+      throw new Rejected('never');
+    }, { signal: stop.signal });
 
     await assert.rejects(ottla.topics.alter(name, { retention_ms: 500_000 }), { code: 'data_loss_not_allowed' });
     await assert.rejects(ottla.queues.delete(name), { code: 'data_loss_not_allowed' });

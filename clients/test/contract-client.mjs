@@ -32,8 +32,8 @@ async function handle(job) {
       throw new Rejected(`\ud800${'🫖'.repeat(300)}`);
     case 'retry-soon':
       throw new RetryLater(1.5, 'busy');
-    case 'retry-in-20-days':
-      throw new RetryLater(20 * 86_400_000, 'busy');
+    case 'retry-in-40-days':
+      throw new RetryLater(40 * 86_400_000, 'busy');
     case 'postpone':
       throw new Postpone(3_600_000, 'busy');
     case 'accept-with':

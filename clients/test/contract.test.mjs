@@ -333,7 +333,7 @@ const cases = {
   'retry-delay': (fixture) => failOneEvent(fixture, 'retry-soon', { retry_backoff_ms: 3_600_000 }),
 
   async 'invalid-retry-delay'(fixture) {
-    assert.match(await failOneEvent(fixture, 'retry-in-20-days', { lease_ms: 600_000 }), /Retry delay rejected.*retention/);
+    assert.match(await failOneEvent(fixture, 'retry-in-40-days', { lease_ms: 600_000 }), /Retry delay rejected.*delay_ms/);
   },
 
   async postpone(fixture) {

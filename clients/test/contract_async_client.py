@@ -49,8 +49,8 @@ async def handle(job):
             raise Rejected("\ud800" + "🫖" * 300)
         case "retry-soon":
             raise RetryLater(0.0015, "busy")
-        case "retry-in-20-days":
-            raise RetryLater(20 * 86_400, "busy")
+        case "retry-in-40-days":
+            raise RetryLater(40 * 86_400, "busy")
         case "postpone":
             raise Postpone(3600, "busy")
         case "accept-with":

@@ -227,6 +227,12 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         await self.ottla.queues.create(self.name, [self.name])
         await self.fill(range(2))
 
+        async def reject(job):
+            self.stop.set()
+            raise Rejected("never")
+
+        await self.ottla.work(self.name, reject, stop=self.stop)
+
         with self.assertRaises(OttlaError) as altered:
             await self.ottla.topics.alter(self.name, retention_ms=500_000)
         with self.assertRaises(OttlaError) as deleted:

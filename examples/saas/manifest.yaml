@@ -5,7 +5,6 @@ topics:
     cleanup_policy: compact
   - name: payments
     retention_hours: 504
-  # The retention must exceed the longest delay.
   - name: reminders
     retention_hours: 720
   # What customers receive on their page and at their webhook.

@@ -108,6 +108,7 @@ export function Disks() {
     View,
     { title: 'Disks' },
     h(Problems, { type: 'cluster' }),
+    h(Problems, { code: 'holding_events' }),
     commands.output,
     h(Loaded, { live }, ({ disks, unavailable_nodes: nodes }) => [
       h(UnavailableNodes, { nodes }),
@@ -116,7 +117,7 @@ export function Disks() {
         'p',
         { class: 'muted' },
         'Sizes count every replica in a directory. Journals hold a second copy of recent events, and shrink by themselves after a checkpoint.',
-        ' Never delete files by hand. To limit the growth of a topic, change its retention.',
+        ' Never delete files by hand. To limit the growth of a topic, change its retention, which waits for the jobs of its queues.',
       ),
     ]),
   );

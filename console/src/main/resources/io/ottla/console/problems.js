@@ -98,10 +98,11 @@ export function useProblemCodes(scope, version = null) {
 /**
  * Lists the problems of some resources; see `useProblems`.
  *
- * @param {{cluster: (string|undefined), type: (string|undefined), name: (string|undefined), version: ?, healthyText: (string|undefined)}}
- *   properties `healthyText` is shown if the latest check found no error or warning
+ * @param {{cluster: (string|undefined), type: (string|undefined), name: (string|undefined), code: (string|undefined), version: ?,
+ *   healthyText: (string|undefined)}} properties `code` omits all other problems. `healthyText` is shown if the latest check found no
+ *   error or warning
  */
-export function Problems({ cluster, type, name, version, healthyText }) {
+export function Problems({ cluster, type, name, code, version, healthyText }) {
   const live = useProblems({ cluster, type, name }, version);
   const [showsAll, setShowsAll] = useState(false);
   if (live.problem) {
@@ -113,7 +114,8 @@ export function Problems({ cluster, type, name, version, healthyText }) {
   if (!live.value) {
     return healthyText && h('p', { class: 'loading', role: 'status' }, 'Checking…');
   }
-  const { problems, total } = live.value;
+  const problems = live.value.problems.filter((problem) => !code || problem.code === code);
+  const total = code ? problems.length : live.value.total;
   const shown = showsAll ? problems : problems.slice(0, MAX_SHOWN);
   const hidden = problems.length - shown.length;
   return [

@@ -138,6 +138,19 @@ class IncidentsIT {
   }
 
   @Test
+  void disksPageListsAQueueThatHoldsEvents() throws IOException, InterruptedException {
+    console.post("/topic", "{'name':'held','partitions':1,'retention_ms':1}", 201);
+    console.post("/queue", "{'name':'forgotten','topics':['held']}", 201);
+    console.post("/events", "{'topic':'held','value':1}", 201);
+
+    console.open("disks");
+
+    assertThat(console.page().locator(".problems")).containsText("Queue \"forgotten\" keeps");
+    assertThat(console.page().locator(".problems")).not().containsText("has no workers");
+    console.api().delete("/queue/forgotten?force=true").expect(204);
+  }
+
+  @Test
   void fullDiskIsCuredByDeletingEvents() throws IOException, InterruptedException {
     String problem = "Cluster main rejects new events, because a disk is full.";
     Incidents.fillDisk(console.api());

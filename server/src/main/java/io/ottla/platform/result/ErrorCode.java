@@ -24,7 +24,6 @@ public enum ErrorCode {
   TOPIC_NOT_FOUND(Category.NOT_FOUND, false),
   TOPIC_EXISTS(Category.CONFLICT, false),
   TOPIC_COMPACTED(Category.UNPROCESSABLE, false),
-  DELAY_EXCEEDS_RETENTION(Category.UNPROCESSABLE, false),
   INTERNAL_TOPIC(Category.NOT_PERMITTED, false),
   PARTITIONS_CANNOT_SHRINK(Category.UNPROCESSABLE, false),
   /** A change can delete data or unfinished jobs, and the request does not allow that. */

@@ -31,4 +31,9 @@ public record ClockReading(
   public long toWallMs(long atGuardedMs) {
     return atGuardedMs + stepMsSince(of(atGuardedMs));
   }
+
+  /** The inverse of {@link #toWallMs}. */
+  public long toGuardedMs(long atWallMs) {
+    return atWallMs - stepMsSince(of(atWallMs));
+  }
 }

@@ -31,8 +31,9 @@ public final class RetentionNotes {
     return Optional.of(
         excess
             + ("The limit deletes only whole segments, of up to %s, and never the newest or one"
-                    + " without which the partition would be below the limit. To free the space"
-                    + " now, delete the topic's events.")
+                    + " without which the partition would be below the limit. It also waits for"
+                    + " the jobs of queues and webhooks. To free the space now, delete the topic's"
+                    + " events.")
                 .formatted(ByteSizes.format(config.segmentBytes())));
   }
 }

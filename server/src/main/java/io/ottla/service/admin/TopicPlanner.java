@@ -106,7 +106,6 @@ public final class TopicPlanner {
   private static void checkStoredEvents(PlannedChange change, boolean isForced) {
     Cluster cluster = change.cluster();
     QueueConstraints.checkCompaction(cluster.view(), change.topic().name(), change.config());
-    QueueConstraints.checkRetention(cluster, change.topic(), change.config());
     TieredTopics.checkCompaction(cluster, change.topic(), change.config());
     QueueLosses.ofRetention(cluster, change.topic(), change.config()).check(isForced);
   }

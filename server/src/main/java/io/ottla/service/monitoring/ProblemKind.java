@@ -51,6 +51,11 @@ public enum ProblemKind {
   DISK_LOW(
       Severity.WARNING,
       "Delete events, shorten the retention of the largest topics, or enlarge the disk."),
+  HOLDING_EVENTS(
+      Severity.WARNING,
+      "Retention waits for its jobs, so its topics grow. Let it finish them, cancel them and discard"
+          + " its dead letters, or delete it if it is no longer used. If jobs are meant to wait this"
+          + " long, raise the retention."),
   REPLICA_LAGGING(
       Severity.WARNING, "If it does not catch up, check the disk and the network of its node."),
   LIMIT_NEAR(Severity.WARNING, "Raise the server's memory, or delete what is unused."),
@@ -156,7 +161,8 @@ public enum ProblemKind {
       "They are retried after their backoff. If their cause is fixed, you can run them now."),
   PAUSED(
       Severity.INFO,
-      "Events wait for as long as their topic retains them. Resume delivery before they expire.");
+      "Resume delivery. Until then, jobs keep their events on disk, but those of a webhook only for"
+          + " one retention period.");
 
   /** How urgent a problem is, the most urgent first. */
   public enum Severity {

@@ -1,6 +1,7 @@
 package io.ottla.service.monitoring;
 
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.disk.ByteSizes;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.monitoring.HealthProblem.Resource;
@@ -62,6 +63,7 @@ final class QueueChecks {
         problems.addAll(
             withFailedJobs(
                 queue, quotable, counts, conditionOf(queue, quotable, counts, health, state)));
+        holdOf(queue, counts).ifPresent(problems::add);
       } catch (ServiceException _) {
         if (queue.refresh().isPresent()) {
           isComplete = false;
@@ -117,6 +119,20 @@ final class QueueChecks {
               .withSince(failedSince(queue, JobState.RETRYING)));
     }
     return problems;
+  }
+
+  private static Optional<HealthProblem> holdOf(ServedQueue queue, QueueCounts counts) {
+    long heldBytes = counts.unfinished() + counts.dead() == 0 ? 0 : queue.heldBytes();
+    if (heldBytes == 0) {
+      return Optional.empty();
+    }
+    String predicate =
+        "keeps %s of events beyond their retention: it has %s and %s"
+            .formatted(
+                ByteSizes.format(heldBytes),
+                unfinished(counts),
+                HealthProblem.count(counts.dead(), "dead letter"));
+    return Optional.of(described(queue, ProblemKind.HOLDING_EVENTS, predicate));
   }
 
   private static Optional<HealthProblem> conditionOf(

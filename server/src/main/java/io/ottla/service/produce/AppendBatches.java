@@ -194,7 +194,7 @@ public final class AppendBatches {
     if (result instanceof BatchValidationResult.Valid valid && !valid.delays().isEmpty()) {
       Delay latest = Collections.max(valid.delays(), Comparator.comparingLong(Delay::dueMs));
       try {
-        EventRules.validateDelay(topic, latest.dueMs() - cluster.clock().wallMs(), DueTime.HEADER);
+        EventRules.validateDelay(latest.dueMs() - cluster.clock().wallMs(), DueTime.HEADER);
       } catch (ServiceException e) {
         return new BatchValidationResult.Invalid(
             BatchValidationResult.Reason.INVALID_DUE_TIME,

@@ -1,6 +1,5 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -64,7 +63,7 @@ final class EventRules {
         throw invalid("timestamp", timestamps.describeViolation(event.timestampMs()));
       }
     }
-    validateDueTime(topic, event, clock);
+    validateDueTime(event, clock);
   }
 
   /** Rejects an event that is too large for the topic. */
@@ -94,9 +93,9 @@ final class EventRules {
     }
   }
 
-  private static void validateDueTime(Topic topic, Event event, GuardedClock clock) {
+  private static void validateDueTime(Event event, GuardedClock clock) {
     if (event.delayMs() > 0) {
-      validateDelay(topic, event.delayMs(), "delay_ms");
+      validateDelay(event.delayMs(), "delay_ms");
       return;
     }
     long dueMs = DueTime.of(event.headers());
@@ -104,7 +103,7 @@ final class EventRules {
       throw invalid("headers", DueTime.FORMAT_RULE);
     }
     if (dueMs != DueTime.NONE) {
-      validateDelay(topic, dueMs - clock.wallMs(), "due_at");
+      validateDelay(dueMs - clock.wallMs(), "due_at");
     }
   }
 
@@ -114,17 +113,12 @@ final class EventRules {
    * @param delayMs the time until the event is due; negative if that time has passed
    * @param field the request field that the error refers to
    */
-  static void validateDelay(Topic topic, long delayMs, String field) {
+  static void validateDelay(long delayMs, String field) {
     if (delayMs > Event.MAX_DELAY_MS) {
       throw invalid(
           field,
           "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
               .formatted(delayMs, Event.MAX_DELAY_MS));
-    }
-    try {
-      QueueConstraints.checkDelay(topic, /* ageMs= */ 0, delayMs);
-    } catch (ServiceException e) {
-      throw e.error().inField(field).notAppended().exception();
     }
   }
 

@@ -5,6 +5,7 @@ import io.ottla.state.queue.JobHistory;
 import io.ottla.state.queue.JobHistory.Entry;
 import io.ottla.state.queue.JobOutcome;
 import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.storage.record.DueTime;
 import java.time.Instant;
 import java.util.List;
@@ -36,6 +37,11 @@ public record Job(
     }
     boolean isKnown = state.isWaiting() && state != JobState.READY && dueMs > 0;
     return isKnown ? Optional.of(Instant.ofEpochMilli(dueMs)) : Optional.empty();
+  }
+
+  /** Returns the command that gives this job a new due time. */
+  ChangeJob toChange(long dueMs) {
+    return new ChangeJob(event.offset(), dueMs, DueTime.of(event.record().headers()));
   }
 
   /** Returns whether this is a dead letter, or becomes one instead of its next delivery. */

@@ -24,12 +24,10 @@ import io.ottla.service.queue.JobSelector.Named;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
-import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
@@ -270,8 +268,8 @@ public final class Jobs {
    *
    * <ul>
    *   <li>Cancelling succeeds for a job that is already cancelled.
-   *   <li>Rescheduling fails with {@code DELAY_EXCEEDS_RETENTION} before any change. It skips the
-   *       jobs that will not be delivered again, unless there are no others.
+   *   <li>Rescheduling calls {@link QueuePartition#checkHeldUntilDue} before any change. It skips
+   *       the jobs that will not be delivered again, unless there are no others.
    *   <li>Both fail with {@code JOB_NOT_FOUND} if all jobs have finished. If one is in flight, the
    *       others are changed, and the error is {@code JOB_NOT_WAITING}.
    *   <li>Discarding also removes the job that blocks an ordered queue.
@@ -300,7 +298,7 @@ public final class Jobs {
 
   /**
    * Counts the jobs whose state allows an action, and changes nothing. Fails like {@link #find},
-   * and with {@code DELAY_EXCEEDS_RETENTION}.
+   * and like {@link QueuePartition#checkHeldUntilDue}.
    */
   public JobChanges dryRun(ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
     Selection found = find(queue, selector, limits);
@@ -433,20 +431,9 @@ public final class Jobs {
   }
 
   private static void validateDelays(List<Job> jobs, JobAction action) {
-    for (Job job : jobs) {
-      job.event().partition().validate(delayOf(job, action).stream().toList());
+    if (action instanceof JobAction.SetDueTime(long dueMs)) {
+      jobs.forEach(job -> job.event().partition().checkHeldUntilDue(List.of(job.toChange(dueMs))));
     }
-  }
-
-  /** Returns the new due time, if any, in the form that {@link QueuePartition#validate} checks. */
-  static Optional<Ack> delayOf(Job job, JobAction action) {
-    if (!(action instanceof JobAction.SetDueTime(long dueMs))
-        || action.equals(JobAction.cancel())) {
-      return Optional.empty();
-    }
-    long offset = job.event().offset();
-    long delayMs = dueMs - job.event().partition().cluster().clock().wallMs();
-    return Optional.of(new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, ""));
   }
 
   /**
@@ -458,9 +445,7 @@ public final class Jobs {
     try {
       for (Job job : jobs) {
         var position = Position.of(job);
-        long publishedDueMs = DueTime.of(job.event().record().headers());
-        Change change =
-            changeOne(position, new ChangeJob(position.offset(), dueMs, publishedDueMs));
+        Change change = changeOne(position, job.toChange(dueMs));
         switch (change) {
           case CHANGED -> changed.add(position);
           case IN_FLIGHT, EXHAUSTED -> refused.add(change);

@@ -16,7 +16,6 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueResult.ChangeJobResult;
 import io.ottla.state.queue.QueueState;
-import io.ottla.storage.record.DueTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -160,7 +159,6 @@ public final class MatchingJobs {
     // What was found in the current partition. None holds an event.
     private final List<Ack> acks = new ArrayList<>();
     private final List<ChangeJob> commands = new ArrayList<>();
-    private final List<Ack> delays = new ArrayList<>();
 
     private int remainingChanges = MAX_CHANGES;
     private long count;
@@ -184,14 +182,13 @@ public final class MatchingJobs {
       long skippedBefore = skipped;
       acks.clear();
       commands.clear();
-      delays.clear();
       try {
         long nextOffset = find(partition, first);
         if (!acks.isEmpty()) {
           count += partition.ack(List.copyOf(acks)).settledEvents();
         }
-        partition.validate(delays);
-        return Math.min(nextOffset, changeEach(partition));
+        partition.checkHeldUntilDue(commands);
+        return isDryRun ? nextOffset : Math.min(nextOffset, changeEach(partition));
       } catch (ServiceException e) {
         if (count == 0 || isDryRun || takesAllDeadLetters) {
           throw e;
@@ -215,24 +212,18 @@ public final class MatchingJobs {
         skipped++;
       } else if (isDryRun) {
         count += match.range().count();
-        // Only the oldest job is checked, because retention deletes it first.
-        if (delays.isEmpty()) {
-          addDelay(match);
+        // A dry run checks only the oldest job, which usually expires first.
+        if (commands.isEmpty() && action instanceof JobAction.SetDueTime(long dueMs)) {
+          match.job().ifPresent(job -> commands.add(job.toChange(dueMs)));
         }
       } else if (remainingChanges-- <= 0) {
         return false;
       } else if (action instanceof JobAction.Settle(AckType type)) {
         acks.add(new Ack(type, 0, match.range().first(), match.range().end()));
       } else if (action instanceof JobAction.SetDueTime(long dueMs)) {
-        long publishedDueMs = DueTime.of(match.job().orElseThrow().event().record().headers());
-        commands.add(new ChangeJob(match.range().first(), dueMs, publishedDueMs));
-        addDelay(match);
+        commands.add(match.job().orElseThrow().toChange(dueMs));
       }
       return true;
-    }
-
-    private void addDelay(Match match) {
-      match.job().flatMap(job -> Jobs.delayOf(job, action)).ifPresent(delays::add);
     }
 
     /** Returns the offset of the first job that failed, or {@link QueueState#NEVER}. */

@@ -50,6 +50,9 @@ public final class QueueLosses {
   /** The affected partitions of queues, by the offset below which their jobs are removed. */
   private final Map<Long, List<QueuePartition>> partitionsByEndOffset;
 
+  /** Whether the operation spares unfinished jobs, except those of webhooks. */
+  private final boolean isRetention;
+
   private record Count(QueuePartition partition, ServiceResult<JobCount> jobs) {}
 
   private QueueLosses(
@@ -57,7 +60,9 @@ public final class QueueLosses {
       String operation,
       String remedy,
       List<QueuePartition> partitions,
-      ToLongFunction<QueuePartition> endOffset) {
+      ToLongFunction<QueuePartition> endOffset,
+      boolean isRetention) {
+    this.isRetention = isRetention;
     this.cluster = cluster;
     this.operation = operation;
     this.remedy = remedy;
@@ -76,14 +81,22 @@ public final class QueueLosses {
    */
   public static QueueLosses ofEventDeletion(
       ServingCluster cluster, Topic topic, Map<Integer, Long> newStartOffsets) {
-    return ofJobsBelow(cluster, "deleting events of topic " + topic.name(), topic, newStartOffsets);
+    return ofJobsBelow(
+        cluster,
+        "deleting events of topic " + topic.name(),
+        topic,
+        newStartOffsets,
+        /* isRetention= */ false);
   }
 
-  /** Returns the losses that {@link QueueConstraints#expiringOffsets} predicts. May block. */
+  /**
+   * Returns the dead letters, and jobs of webhooks, below the {@link
+   * QueueConstraints#expiringOffsets}. May block.
+   */
   public static QueueLosses ofRetention(ServingCluster cluster, Topic topic, TopicConfig config) {
     String operation = "lowering the retention of topic " + topic.name();
     Map<Integer, Long> offsets = QueueConstraints.expiringOffsets(cluster, topic, config);
-    return ofJobsBelow(cluster, operation, topic, offsets);
+    return ofJobsBelow(cluster, operation, topic, offsets, /* isRetention= */ true);
   }
 
   /** Returns the losses if a queue's definition is replaced by one that may lack some topics. */
@@ -108,7 +121,8 @@ public final class QueueLosses {
         "moving the start to offset " + offset,
         "first delete the queue with force=true over HTTP, or with ottla queue delete --force",
         List.of(partition),
-        _ -> offset);
+        _ -> offset,
+        /* isRetention= */ false);
   }
 
   public static QueueLosses ofClusterDeletion(ServingCluster cluster) {
@@ -124,11 +138,16 @@ public final class QueueLosses {
 
   private static QueueLosses ofAllJobs(
       ServingCluster cluster, String operation, List<QueuePartition> partitions) {
-    return new QueueLosses(cluster, operation, USE_FORCE, partitions, _ -> QueueState.NEVER);
+    return new QueueLosses(
+        cluster, operation, USE_FORCE, partitions, _ -> QueueState.NEVER, /* isRetention= */ false);
   }
 
   private static QueueLosses ofJobsBelow(
-      ServingCluster cluster, String operation, Topic topic, Map<Integer, Long> endOffsets) {
+      ServingCluster cluster,
+      String operation,
+      Topic topic,
+      Map<Integer, Long> endOffsets,
+      boolean isRetention) {
     List<QueuePartition> affected =
         partitionsOf(cluster, topic).stream()
             .filter(partition -> endOffsets.containsKey(partition.key().partition()))
@@ -138,7 +157,8 @@ public final class QueueLosses {
         operation,
         USE_FORCE,
         affected,
-        partition -> endOffsets.getOrDefault(partition.key().partition(), 0L));
+        partition -> endOffsets.getOrDefault(partition.key().partition(), 0L),
+        isRetention);
   }
 
   private static List<QueuePartition> partitionsOf(ServingCluster cluster, Topic topic) {
@@ -182,6 +202,9 @@ public final class QueueLosses {
             .exception();
       }
       JobCount jobs = count.jobs().toOptional().orElse(JobCount.NONE);
+      if (isRetention && count.partition().queue().webhook().isEmpty()) {
+        jobs = new JobCount(0, jobs.dead());
+      }
       if (jobs.total() > 0) {
         total = total.plus(jobs);
         queues.add(count.partition().queue().name());

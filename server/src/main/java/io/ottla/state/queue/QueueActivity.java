@@ -41,6 +41,9 @@ public final class QueueActivity {
   long lastAcceptMs;
   long lastUnreadableMs;
 
+  /** The size of the segments that retention would delete if the queue did not need them. */
+  long heldBytes;
+
   /** The numbers of accepted events and of failed deliveries in one interval. */
   public record Throughput(long accepted, long failed) {
     public static final Throughput NONE = new Throughput(0, 0);

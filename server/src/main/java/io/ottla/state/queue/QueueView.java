@@ -434,6 +434,11 @@ public final class QueueView {
         state.activity.lastUnreadableMs);
   }
 
+  /** Returns the bytes that the queue kept from the latest retention check of this replica. */
+  public long heldBytes() {
+    return state.activity.heldBytes;
+  }
+
   /** Notes, only on this replica, that a worker is asking for events. */
   public void noteWorker() {
     state.activity.lastWorkerMs = nowMs;

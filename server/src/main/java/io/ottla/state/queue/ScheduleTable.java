@@ -71,12 +71,6 @@ public final class ScheduleTable {
   /** The indexes that have entries. */
   private final SortedMap<QueueKey, DueIndex> indexes;
 
-  /** Receives the due times of events. */
-  public interface ScheduledVisitor {
-    /** Called with an event's offset, and its due time in epoch milliseconds. */
-    void visit(long offset, long dueMs);
-  }
-
   ScheduleTable(
       Object lock,
       NavigableMap<QueueKey, QueueState> states,
@@ -297,25 +291,6 @@ public final class ScheduleTable {
     for (Delay delay : delays) {
       for (int i = delay.first(); i < delay.end() && delay.dueMs() > timeMs; i++) {
         index.add(baseOffset + i, delay.dueMs());
-      }
-    }
-  }
-
-  /**
-   * Visits a partition's scheduled events, and the first event of each range that a queue has
-   * released or deferred, while holding the lock. Some of them may already be due.
-   */
-  public void forEachScheduled(UUID topicId, int partition, ScheduledVisitor visitor) {
-    synchronized (lock) {
-      QueueKey key = new QueueKey(topicId, partition, 0);
-      indexOf(key).forEach(entry -> visitor.visit(entry.offset(), entry.dueMs()));
-      for (QueueState state : key.statesInPartition(states).values()) {
-        state.untried.forEach(range -> visitor.visit(range.first(), range.dueMs()));
-        state.retrying.forEach(range -> visitor.visit(range.first(), range.dueMs()));
-        if (state.scan != null) {
-          state.scan.blocked.forEach(range -> visitor.visit(range.first(), range.dueMs()));
-          state.rescheduled.forEach(range -> visitor.visit(range.first(), range.dueMs()));
-        }
       }
     }
   }

@@ -322,17 +322,19 @@ class AnyNodeTest {
   }
 
   @Test
-  void reducedRetentionIsCheckedAtTheLeaderOfEachPartition() {
+  void jobsOfEachLeaderAreHeldAndListedAsAProblem() {
+    send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
     for (int partition = 0; partition < 3; partition++) {
-      int hours = partition + 1;
-      String event =
-          "{'partition':%d,'delay_ms':%d}".formatted(partition, hours * 3_600_000 + 600_000);
-      send("POST", "/events?topic=$", event).ok(201);
-
-      send("PATCH", "/topic/$", "{'retention_hours':" + hours + "}")
-          .problem(422, "delay_exceeds_retention");
+      send("POST", "/events?topic=$", "{'partition':%d,'value':1}".formatted(partition)).ok(201);
     }
-    send("PATCH", "/topic/$", "{'retention_hours':4}").ok(200);
+
+    send("PATCH", "/topic/$", "{'retention_ms':1}").ok(200);
+
+    await()
+        .untilAsserted(() ->
+            assertThat(send("GET", "/problems?name=$", "").ok(200).findValuesAsString("summary"))
+                .anyMatch(
+                    text -> text.contains("beyond their retention: it has 3 unfinished jobs")));
   }
 
   @Test

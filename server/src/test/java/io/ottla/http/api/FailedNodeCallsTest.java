@@ -122,13 +122,6 @@ class FailedNodeCallsTest {
   }
 
   @Test
-  void delayOfAReleaseIsNotAcceptedUnchecked() {
-    var release = new Ack(AckType.RELEASE, 1, 0, 1, 1_000, "");
-
-    assertRejectedWithCause(() -> queue().partitions().getFirst().validate(List.of(release)));
-  }
-
-  @Test
   void failedAcknowledgementReportsItsCause() {
     var release = new Ack(AckType.RELEASE, 1, 0, 1);
 

@@ -86,7 +86,7 @@ class JobSelectorsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"'all':true", "'topic':'$','partition':0,'offset':0"})
-  void dryRunRejectsADelayBeyondRetention(String selector) {
+  void dryRunAcceptsADelayBeyondRetention(String selector) {
     publish("ada");
 
     queue
@@ -94,7 +94,7 @@ class JobSelectorsTest {
             "POST",
             "/queue/$/reschedule",
             "{" + selector + ",'delay_ms':1209600000,'dry_run':true}")
-        .problem(422, "delay_exceeds_retention");
+        .ok(200);
   }
 
   @Test

@@ -375,7 +375,7 @@ class JobsTest {
     String postpone = "'postpone':" + take("a");
 
     post("ack", postpone.replace("postpone", "return")).invalid("return");
-    post("ack", postpone + ",'delay_ms':1209600000").problem(422, "delay_exceeds_retention");
+    post("ack", postpone + ",'delay_ms':2592000001").invalid("delay_ms");
     post("ack", postpone + IN_AN_HOUR).ok(200);
 
     assertThat(list("scheduled")).containsExactly("a");
@@ -436,7 +436,7 @@ class JobsTest {
         .problem(404, "job_not_found");
     post("reschedule", "'id':'a'").invalid("delay_ms");
     post("reschedule", "'id':'a','due_at':'9999-01-01T00:00Z'").invalid("due_at");
-    post("reschedule", "'id':'a','delay_ms':1209600000").problem(422, "delay_exceeds_retention");
+    post("reschedule", "'id':'a','delay_ms':2592000001").invalid("delay_ms");
     send("PATCH", "/queue/$", "{'time_limit_ms':5}").invalid("time_limit_ms");
 
     assertThat(list("ready")).containsExactly("a");

@@ -222,8 +222,12 @@ class RemovedJobsModelTest {
   /** Checks an operation that removes the jobs below an offset. */
   private void check(Operation operation, int endOffset) throws Exception {
     List<State> removed = jobs.subList(0, endOffset);
-    int unfinished = Collections.frequency(removed, State.UNFINISHED);
-    int dead = Collections.frequency(removed, State.DEAD);
+    // Retention waits for the unfinished jobs of a queue, and a size limit for all recent jobs.
+    boolean sparesAll = operation == Operation.LOWER_SIZE_LIMIT;
+    boolean sparesUnfinished =
+        sparesAll || (operation == Operation.SHORTEN_RETENTION && kind != Kind.WEBHOOK);
+    int unfinished = sparesUnfinished ? 0 : Collections.frequency(removed, State.UNFINISHED);
+    int dead = sparesAll ? 0 : Collections.frequency(removed, State.DEAD);
     if (unfinished + dead > 0) {
       assertRefused(
           operation, endOffset, "%d unfinished jobs? and %d dead".formatted(unfinished, dead));

@@ -105,60 +105,20 @@ class ScheduledEventsTest {
   }
 
   @Test
-  void delayMustBeShorterThanRetention() {
-    String code = "delay_exceeds_retention";
+  void delayMayExceedRetention() {
     String twoWeeks = "'delay_ms':1209600000";
     publish("{'value':1}").ok(201);
 
-    assertThat(publish("{" + twoWeeks + "}").problem(422, code).toString())
-        .contains("1209600000 ms", "604800000 ms", "retention_hours to at least 337");
-    publish("{'delay_ms':604800000}").problem(422, code);
-    publish("{'due_at':'" + Instant.ofEpochMilli(deployment.clusterTimeMs() + 200 * HOUR_MS) + "'}")
-        .problem(422, code);
-    upload("", "{" + twoWeeks + "}").problem(422, code);
-    send("POST", "/transaction", "{'events':[{'topic':'$'," + twoWeeks + "}]}").problem(422, code);
-    send("POST", "/queue/$/ack", "{'release':" + take().get("lease") + "," + twoWeeks + "}")
-        .problem(422, code);
-    assertThat(read().get("events")).hasSize(1);
-
-    alter("'retention_hours':337").ok(200);
     publish("{" + twoWeeks + "}").ok(201);
-  }
-
-  @Test
-  void releaseDelayMustBeShorterThanTheRemainingRetention() {
-    publish("{'value':1}").ok(201);
-    String release = "{'release':" + take().get("lease") + ",'delay_ms':";
-    long takenMs = deployment.clusterTimeMs();
-    await().until(() -> deployment.clusterTimeMs() > takenMs + 10);
-
-    send("POST", "/queue/$/ack", release + (168 * HOUR_MS - 1) + "}")
-        .problem(422, "delay_exceeds_retention");
-    send("POST", "/queue/$/ack", release + 167 * HOUR_MS + "}").ok(200);
-  }
-
-  @Test
-  void retentionCannotBeReducedBelowAPendingDueTime() {
-    publish("{'delay_ms':9000000}").ok(201);
-    publish("{'value':'" + "x".repeat(5000) + "'}").ok(201);
-
-    assertThat(alter("'retention_hours':2").problem(422, "delay_exceeds_retention").toString())
-        .contains("2.5 hours", "2.0 hours", "retention_hours to at least 3");
-    alter("'retention_bytes':4096").problem(422, "delay_exceeds_retention");
-    alter("'retention_hours':3,'retention_bytes':8192").ok(200);
-
-    api.delete("/topic/" + name + "/events?force=true&all=true").ok(200);
-    alter("'retention_hours':2,'retention_bytes':4096").ok(200);
-  }
-
-  @Test
-  void retentionCannotBeReducedBelowAReleaseDelay() {
-    publish("{'value':1}").ok(201);
-    send("POST", "/queue/$/ack", "{'release':" + take().get("lease") + ",'delay_ms':9000000}")
+    publish("{'due_at':'" + Instant.ofEpochMilli(deployment.clusterTimeMs() + 200 * HOUR_MS) + "'}")
+        .ok(201);
+    assertThat(upload("", "{" + twoWeeks + "}").status()).isBetween(200, 201);
+    assertThat(send("POST", "/transaction", "{'events':[{'topic':'$'," + twoWeeks + "}]}").status())
+        .isBetween(200, 201);
+    send("POST", "/queue/$/ack", "{'release':" + take().get("lease") + "," + twoWeeks + "}")
         .ok(200);
 
-    alter("'retention_hours':2").problem(422, "delay_exceeds_retention");
-    alter("'retention_hours':3").ok(200);
+    alter("'retention_hours':2,'retention_bytes':1").ok(200);
   }
 
   @Test

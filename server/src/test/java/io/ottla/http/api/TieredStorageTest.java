@@ -6,6 +6,7 @@ import static io.ottla.http.api.TieredTopic.eventually;
 import static io.ottla.http.api.TieredTopic.range;
 import static io.ottla.http.api.TieredTopic.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.cluster.runtime.cluster.Cluster;
@@ -87,6 +88,18 @@ class TieredStorageTest {
     createQueue("scan", ",\"filter\":\"value == 17\"");
 
     assertThat(valuesOf(take("scan"))).containsExactly(17);
+  }
+
+  @Test
+  void retentionWaitsForAnOffloadedJob() {
+    TieredTopic topic = TieredTopic.create(api, "held");
+    topic.awaitOffloaded();
+    createQueue("held", ",\"filter\":\"value == 17\"");
+
+    api.send("PATCH", "/topic/held", "{\"retention_ms\":1}").ok(200);
+
+    await().until(() -> topic.describe().at("/partition_details/0/start_offset").asInt() >= 17);
+    assertThat(valuesOf(take("held"))).containsExactly(17);
   }
 
   @Test

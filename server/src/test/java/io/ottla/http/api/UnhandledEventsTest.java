@@ -3,9 +3,6 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.platform.time.GuardedClock;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -68,15 +65,17 @@ class UnhandledEventsTest {
   }
 
   @Test
-  void retentionNeedsForceOnlyIfItIsAboutToDeleteJobs() {
+  void retentionNeedsForceOnlyIfItIsAboutToDeleteDeadLetters() {
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
-    queue.publish("{'value':1},{'value':2}");
+    queue.publish("{'value':1},{'value':2},{'value':3}");
+    queue.settleNext("reject");
+    queue.settleNext("reject");
 
     queue.send("PATCH", "/topic/$", "{'retention_hours':2,'retention_bytes':100000}").ok(200);
     queue.send("PATCH", "/topic/$", "{'retention_ms':1}").problem(409, "data_loss_not_allowed");
     queue.send("PATCH", "/topic/$", "{'retention_ms':1,'force':true}").ok(200);
 
-    queue.awaitFields("status=losing_events expired=2");
+    queue.awaitFields("status=losing_events ready=1 expired=2");
     queue.awaitWarning("expiredTotal=2");
   }
 
@@ -160,21 +159,6 @@ class UnhandledEventsTest {
     queue.send("DELETE", "/queue/$?force=true", "").ok(204);
 
     queue.awaitWarning("discarded=3");
-  }
-
-  @Test
-  void deadLetterExpiresWithItsSegmentWhateverItsTimestamp() {
-    queue.send("PATCH", "/topic/$", "{'retention_hours':24}").ok(200);
-    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
-    GuardedClock retentionClock = deployment.deployment().onlineClusters().getFirst().clock();
-    Instant before = retentionClock.instant();
-    queue.publish("{'value':1,'timestamp':1000000000000}");
-    Instant after = retentionClock.instant();
-    queue.settleNext("reject");
-
-    String expiry = queue.get("/queue/$/jobs?state=dead").at("/events/0/expires_at").asString();
-
-    assertThat(Instant.parse(expiry).minus(Duration.ofHours(24))).isBetween(before, after);
   }
 
   @Test

@@ -123,11 +123,13 @@ class WrongClockTest {
   }
 
   @Test
-  void loweringTheRetentionAfterDowntimeIsRefusedIfJobsWouldExpire() throws IOException {
+  void loweringTheRetentionAfterDowntimeIsRefusedIfDeadLettersWouldExpire() throws IOException {
     var machine = new Machine(Duration.ZERO, false);
     try (var server = open(machine, settings())) {
       createQueue(server.api());
-      publish(server.api(), "'value':'ready'");
+      publish(server.api(), "'value':'dead'");
+      JsonNode taken = post(server.api(), "/queue/q/take", "{'wait_ms':50000}").ok(200);
+      post(server.api(), "/queue/q/ack", "{'reject':" + taken.get("lease") + "}").ok(200);
     }
     skip(Duration.ofHours(10));
     try (var server = open(machine, settings())) {

@@ -428,13 +428,9 @@ class TransactionLimitsTest {
     committed.end(true);
 
     for (RestartableReplica replica : List.of(reference, restarting)) {
-      List<Long> offsets = new ArrayList<>();
-      replica
-          .stateMachine
-          .queues()
-          .schedules()
-          .forEachScheduled(TOPIC, 0, (offset, _) -> offsets.add(offset));
-      assertThat(offsets).containsExactly(1L);
+      assertThat(replica.stateMachine.queues().schedules().delaysOf(TOPIC, 0, 0, 10))
+          .singleElement()
+          .matches(delay -> delay.first() == 1 && delay.end() == 2);
       assertThat(StateUsages.heapBytes(replica.stateMachine.queues())).isEqualTo(10);
     }
   }

@@ -4,6 +4,7 @@ import static io.ottla.state.queue.QueueState.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.state.datagroup.StateUsages;
+import io.ottla.state.queue.PartitionJobs.HeldDeadLetters;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -15,7 +16,10 @@ import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +34,9 @@ class NoJobLostModelTest {
   private static final long LIMIT_BYTES = 6000;
   private static final long RETENTION_MS = 600_000;
   private static final int STEPS = 300;
+
+  /** By how much the queue may round up the time at which a job died. */
+  private static final long ROUNDING_MS = 60_000;
 
   /** A filter is a divisor: it matches the offsets that are no multiple of it. */
   private static final List<String> FILTERS = List.of("", "", "2", "3", "7");
@@ -81,6 +88,9 @@ class NoJobLostModelTest {
     /** The open jobs that a filter did not match, which may therefore have left the queue. */
     private final BitSet excused = new BitSet();
 
+    /** When each dead letter was first seen, by offset. */
+    private final Map<Long, Long> deathTimes = new HashMap<>();
+
     private String filter = "";
     private long resent;
 
@@ -99,28 +109,30 @@ class NoJobLostModelTest {
         publish(10);
         scan();
         take(100);
-        queue.advance(leases.isEmpty() ? 2 * RETENTION_MS : 0);
+        advance(leases.isEmpty() ? 2 * RETENTION_MS : 0);
         acknowledge(List.of(AckType.REJECT));
       }
       assertThat(counts().stalledPartitions()).as("dead letters fill the share").isOne();
       for (int step = 0; step < STEPS; step++) {
         act();
+        observeDeaths();
         checkCounts();
       }
       drain();
+      expireOneDeadLetter();
     }
 
     private void act() {
       switch (random.nextInt(24)) {
         case 0, 1 -> publish(random.nextInt(20));
-        case 2 -> queue.advance(random.nextLong(random.nextBoolean() ? 2000 : RETENTION_MS / 2));
+        case 2 -> advance(random.nextLong(random.nextBoolean() ? 2000 : RETENTION_MS / 2));
         case 3 -> changeFilter();
         case 4 -> settleDeadLetters(random.nextInt(3) == 0 ? AckType.DISCARD : AckType.REDRIVE);
         case 5 -> resend();
         case 6, 7 -> change();
         case 8 -> restartOrRestore();
         case 9 -> reschedule();
-        case 10 -> applyRetention();
+        case 10 -> applyRetention(random.nextBoolean() ? randomOffset() : queue.endOffset());
         case 11, 12, 13, 14, 15 -> scan();
         case 16, 17, 18 -> acknowledge(ACKS);
         default -> take(random.nextInt(1, 40));
@@ -163,7 +175,8 @@ class NoJobLostModelTest {
     /** Does one pass as the leader would, and sometimes applies its command twice. */
     private void scan() {
       var partition = queue.key.withSource(0);
-      ScanTable.Plan plan = queue.table.scans().plan(partition, 0, queue.endOffset()).orElse(null);
+      ScanTable.Plan plan =
+          queue.table.scans().plan(partition, queue.startOffset, queue.endOffset()).orElse(null);
       if (plan == null
           || (plan.rescan().isEmpty() && plan.detached().isEmpty() && plan.attachedCount() == 0)) {
         return;
@@ -277,7 +290,45 @@ class NoJobLostModelTest {
       }
     }
 
-    private void applyRetention() {}
+    private void advance(long ms) {
+      observeDeaths();
+      queue.advance(ms);
+    }
+
+    private void observeDeaths() {
+      List<Long> dead = queue.list(JobState.DEAD);
+      deathTimes.keySet().retainAll(new HashSet<>(dead));
+      dead.forEach(offset -> deathTimes.putIfAbsent(offset, queue.nowMs));
+    }
+
+    /** Deletes as many of the events below an offset as the queue allows, whatever their age. */
+    private void applyRetention(long endOffset) {
+      observeDeaths();
+      var recent = new HeldDeadLetters(true, deathMs -> queue.nowMs - deathMs <= RETENTION_MS);
+      PartitionJobs jobs = queue.table.partitionJobs();
+      long hold =
+          jobs.lowestHeldOffset(queue.key, queue.startOffset, endOffset, recent).orElseThrow();
+      Long heldDeathMs = deathTimes.get(hold);
+      boolean isNeeded =
+          heldDeathMs == null
+              ? jobs.isUnfinished(queue.key, hold)
+              : queue.nowMs - heldDeathMs <= RETENTION_MS + ROUNDING_MS;
+      assertThat(hold == endOffset || isNeeded).as("the event at %d is needed", hold).isTrue();
+      List<Long> expiring = deathTimes.keySet().stream().filter(offset -> offset < hold).toList();
+      for (long offset : expiring) {
+        assertThat(queue.nowMs - deathTimes.get(offset))
+            .as("age of %d", offset)
+            .isGreaterThan(RETENTION_MS);
+        open.clear((int) offset);
+      }
+      long expiredBefore = counts().expired();
+
+      queue.trim(hold);
+
+      assertThat(counts().expired() - expiredBefore)
+          .as("only dead letters expire")
+          .isEqualTo(expiring.size());
+    }
 
     private QueueCounts counts() {
       return queue.query(QueueView::counts);
@@ -299,17 +350,40 @@ class NoJobLostModelTest {
         queue.open(new ScanRules(filter, isOrderedByKey));
       }
       for (int i = 0; i < 5000 && counts().unfinished() + counts().dead() > 0; i++) {
-        settleDeadLetters(AckType.REDRIVE, 0, NEVER);
+        applyRetention(queue.endOffset());
+        if (i % 10 == 9) {
+          settleDeadLetters(AckType.REDRIVE, 0, NEVER);
+          observeDeaths();
+        }
         scan();
         take(200);
-        queue.advance(leases.isEmpty() ? 100_000 : 0);
+        advance(leases.isEmpty() ? 100_000 : 0);
         acknowledge(List.of(AckType.ACCEPT));
       }
       checkCounts();
       assertThat(counts().unfinished()).as("unfinished jobs").isZero();
       open.andNot(excused);
       assertThat(open.stream()).as("lost jobs").isEmpty();
-      queue.trim(queue.endOffset());
+    }
+
+    private void expireOneDeadLetter() {
+      filter = "";
+      queue.open(new ScanRules(filter, isOrderedByKey));
+      onOpened(queue.publish(0));
+      for (int i = 0; i < 100 && leases.isEmpty(); i++) {
+        scan();
+        take(1);
+      }
+      acknowledge(List.of(AckType.REJECT));
+
+      advance(RETENTION_MS);
+      applyRetention(queue.endOffset());
+      assertThat(queue.startOffset).isEqualTo(queue.endOffset() - 1);
+      advance(ROUNDING_MS + 1);
+      applyRetention(queue.endOffset());
+
+      assertThat(queue.startOffset).isEqualTo(queue.endOffset());
+      checkCounts();
       assertThat(StateUsages.heapBytes(queue.table)).isZero();
     }
   }

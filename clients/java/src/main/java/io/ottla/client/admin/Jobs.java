@@ -123,7 +123,7 @@ public final class Jobs {
    *
    * @param queue the queue name
    * @param selector the jobs
-   * @param delay zero to run them now; up to 30 days, and within the topic's retention
+   * @param delay zero to run them now; up to 30 days
    * @return the rescheduled jobs
    */
   public ChangedJobs reschedule(String queue, JobSelector selector, Duration delay) {
@@ -135,7 +135,7 @@ public final class Jobs {
    *
    * @param queue the queue name
    * @param selector the jobs
-   * @param dueAt up to 30 days ahead, and within the topic's retention
+   * @param dueAt up to 30 days ahead
    * @return the rescheduled jobs
    */
   public ChangedJobs reschedule(String queue, JobSelector selector, Instant dueAt) {

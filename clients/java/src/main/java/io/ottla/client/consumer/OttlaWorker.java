@@ -70,8 +70,7 @@ public final class OttlaWorker implements AutoCloseable {
     /**
      * Creates the exception.
      *
-     * @param delay up to 30 days, and less than the topic's retention; otherwise the worker logs a
-     *     warning and uses the queue's backoff
+     * @param delay up to 30 days; otherwise the worker logs a warning and uses the queue's backoff
      * @param reason the reason shown among the queue's recent failures
      * @throws IllegalArgumentException if the delay is negative
      */
@@ -102,8 +101,7 @@ public final class OttlaWorker implements AutoCloseable {
     /**
      * Creates the exception.
      *
-     * @param delay up to 30 days, and less than the topic's retention; otherwise the worker logs a
-     *     warning and the attempt fails
+     * @param delay up to 30 days; otherwise the worker logs a warning and the attempt fails
      * @param reason the reason shown in the job's history
      * @throws IllegalArgumentException if the delay is negative
      */

@@ -178,8 +178,7 @@ public final class ProducerRecord {
   /**
    * {@return a copy of this record that queues deliver only after a delay}
    *
-   * @param delay measured from when the server receives the record; up to 30 days, and less than
-   *     the topic's retention
+   * @param delay measured from when the server receives the record; up to 30 days
    */
   public ProducerRecord withDelay(Duration delay) {
     Draft draft = toDraft();

@@ -30,9 +30,17 @@ final class AbortedTransactionFeature extends KafkaTransactionFeature {
   }
 
   @Override
+  long heldOffset() {
+    return 4;
+  }
+
+  @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case RETENTION, DELETE_RECORDS ->
+      case RETENTION ->
+          List.of(
+              () -> assertReadable("latest"), this::queueSkipsRecords, this::runsNewTransactions);
+      case DELETE_RECORDS ->
           List.of(
               this::onlyCommittedEventExpired,
               this::runsNewTransactions,

@@ -28,6 +28,11 @@ final class ChangedJobFeature extends Feature {
   }
 
   @Override
+  long heldOffset() {
+    return 0;
+  }
+
+  @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
       case RETENTION,

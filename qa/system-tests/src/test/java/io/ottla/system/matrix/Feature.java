@@ -32,6 +32,11 @@ abstract class Feature implements AutoCloseable {
    */
   abstract List<Executable> checksAfter(Operation operation);
 
+  /** Returns the offset of the first unfinished job, at which retention stops. */
+  long heldOffset() {
+    return Long.MAX_VALUE;
+  }
+
   /**
    * Deletes the queue if the feature also works without one, so that the topic can be compacted.
    */

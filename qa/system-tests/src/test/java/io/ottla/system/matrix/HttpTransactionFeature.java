@@ -47,9 +47,20 @@ final class HttpTransactionFeature extends Feature {
   }
 
   @Override
+  long heldOffset() {
+    return 1;
+  }
+
+  @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case RETENTION, DELETE_RECORDS ->
+      case RETENTION ->
+          List.of(
+              this::recognizesAcceptedLease,
+              this::recognizesRetries,
+              this::commitsHeldLease,
+              this::commitsNextSequence);
+      case DELETE_RECORDS ->
           List.of(
               this::recognizesAcceptedLease,
               this::leaseIsLost,

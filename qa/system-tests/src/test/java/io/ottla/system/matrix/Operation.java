@@ -45,7 +45,8 @@ enum Operation {
     switch (this) {
       case RETENTION -> {
         forEach(features, feature -> feature.topic.alter("{'retention_hours':0.001,'force':true}"));
-        forEach(features, feature -> awaitRetention(feature.topic));
+        forEach(features, Operation::awaitRetention);
+        forEach(features, feature -> feature.topic.alter("{'retention_hours':168}").expect(200));
       }
       case COMPACTION -> {
         forEach(features, Feature::allowCompaction);
@@ -78,13 +79,13 @@ enum Operation {
     }
   }
 
-  private static void awaitRetention(TestTopic topic) throws Exception {
-    if (topic.lastChange().status() == 200) {
-      eventually(() ->
-          assertThat(topic.offset("start_offset"))
-              .isGreaterThanOrEqualTo(topic.offset("last_stable_offset")));
-      topic.alter("{'retention_hours':168}").expect(200);
-    }
+  private static void awaitRetention(Feature feature) throws Exception {
+    TestTopic topic = feature.topic;
+    topic.lastChange().expect(200);
+    eventually(() ->
+        assertThat(topic.offset("start_offset"))
+            .isGreaterThanOrEqualTo(
+                Math.min(feature.heldOffset(), topic.offset("last_stable_offset"))));
   }
 
   /** One snapshot has all closed segments of a partition, so they are offloaded together. */

@@ -30,17 +30,21 @@ final class QueueFeature extends Feature {
   }
 
   @Override
+  long heldOffset() {
+    return 1;
+  }
+
+  @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case RETENTION, DELETE_RECORDS ->
-          List.of(this::unfinishedEventsExpired, this::deliversNewEvent);
+      case DELETE_RECORDS -> List.of(this::unfinishedEventsExpired, this::deliversNewEvent);
       case COMPACTION ->
           List.of(this::compactionIsRejected, this::finishesEvents, this::deliversNewEvent);
       case RECREATE_TOPIC -> List.of(this::oldLeaseAcceptsNoNewEvent, this::deliversNewEvent);
       case ADD_PARTITIONS ->
           List.of(this::partitionsCountAgainstLimit, this::finishesEvents, this::deliversNewEvent);
       case RESTORE -> List.of(this::repeatsLeasedEvent, this::deliversNewEvent);
-      case RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case RETENTION, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::finishesEvents, this::deliversNewEvent);
       case DISK_FULL -> List.of(this::finishesEvents);
       case SEARCH ->

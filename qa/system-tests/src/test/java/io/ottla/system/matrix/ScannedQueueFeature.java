@@ -27,14 +27,25 @@ final class ScannedQueueFeature extends Feature {
   }
 
   @Override
+  long heldOffset() {
+    return 1;
+  }
+
+  @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case RETENTION, DELETE_RECORDS -> List.of(this::matchesExpired, this::filtersNewEvents);
+      case DELETE_RECORDS -> List.of(this::matchesExpired, this::filtersNewEvents);
       case COMPACTION -> List.of(this::compactionIsRejected, this::continuesInOrder);
       case RECREATE_TOPIC -> List.of(this::filtersNewEvents);
       case RESTORE ->
           List.of(this::repeatsLeasedEvent, this::continuesInOrder, this::filtersNewEvents);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case RETENTION,
+          ADD_PARTITIONS,
+          RESTORE_CLUSTER,
+          OFFLOAD,
+          RESTART,
+          CRASH_AND_REBUILD,
+          STATE_LIMITS ->
           List.of(this::continuesInOrder, this::filtersNewEvents);
       case DISK_FULL -> List.of(this::clearsAndRedrivesKey, this::continuesInOrder);
       case SEARCH -> List.of(searchFinds("x", "leased", "second", "third"), this::continuesInOrder);

@@ -1,6 +1,5 @@
 package io.ottla.system.matrix;
 
-import static io.ottla.system.matrix.MatrixAssertions.assertProblem;
 import static io.ottla.system.matrix.MatrixAssertions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,15 +33,19 @@ final class ScheduledEventFeature extends Feature {
   }
 
   @Override
+  long heldOffset() {
+    return 0;
+  }
+
+  @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case RETENTION ->
-          List.of(this::retentionMustExceedDelay, this::keepsSchedule, this::schedulesNewEvents);
       case COMPACTION ->
           List.of(this::compactionIsRejected, this::keepsSchedule, this::schedulesNewEvents);
       case DELETE_RECORDS -> List.of(this::scheduledEventsExpired, this::schedulesNewEvents);
       case RECREATE_TOPIC -> List.of(this::deliversNewEvent, this::schedulesNewEvents);
-      case ADD_PARTITIONS,
+      case RETENTION,
+          ADD_PARTITIONS,
           RESTORE,
           RESTORE_CLUSTER,
           OFFLOAD,
@@ -84,12 +87,6 @@ final class ScheduledEventFeature extends Feature {
     topic.publish(batch);
 
     queue.assertDelivers("soon");
-  }
-
-  private void retentionMustExceedDelay() throws Exception {
-    assertProblem(topic.lastChange(), 422, "delay_exceeds_retention");
-    ObjectNode event = topic.event("too late").put("delay_ms", Duration.ofDays(30).toMillis());
-    assertProblem(admin.send("POST /events " + event), 422, "delay_exceeds_retention");
   }
 
   private void scheduledEventsExpired() throws Exception {

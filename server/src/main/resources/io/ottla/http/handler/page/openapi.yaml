@@ -1019,11 +1019,10 @@ paths:
             - `partitions_cannot_shrink`: the partition count can only be increased.
             - `compression_unavailable`: the server cannot load the library for this codec.
             - `topic_compacted`: a topic with queues, webhooks or offloaded events cannot be compacted.
-            - `delay_exceeds_retention`: the new retention would delete an event before it is due.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [compression_unavailable, delay_exceeds_retention, partitions_cannot_shrink, topic_compacted]
+              x-codes: [compression_unavailable, partitions_cannot_shrink, topic_compacted]
         '429': {$ref: '#/components/responses/TooManyPartitions'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1726,14 +1725,13 @@ paths:
             - `partition_out_of_range`: the topic has no such partition.
             - `key_required`: a compacted topic requires a key.
             - `schema_violation`: a value does not match its schema; see `index` and `pointer`.
-            - `delay_exceeds_retention`: the topic's retention would delete the event before it is due.
             - `id_reused`: this `id` was used for an event with a different key, value or delay, or for a job that was discarded or has
               expired. The id of a cancelled job is stored again, unless the event has the original's `timestamp`, or another queue still
               has the job. The other events for the same partition are also rejected.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [delay_exceeds_retention, id_reused, key_required, partition_out_of_range, schema_violation]
+              x-codes: [id_reused, key_required, partition_out_of_range, schema_violation]
               example:
                 type: urn:ottla:problem:partition_out_of_range
                 title: Partition out of range
@@ -2815,11 +2813,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [batch_too_large, body_too_large, record_too_large]
         '422':
-          description: '`delay_exceeds_retention`, `id_reused`, `key_required`, `offset_beyond_end`, `partition_out_of_range`, `schema_violation`'
+          description: '`id_reused`, `key_required`, `offset_beyond_end`, `partition_out_of_range`, `schema_violation`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [delay_exceeds_retention, id_reused, key_required, offset_beyond_end, partition_out_of_range, schema_violation]
+              x-codes: [id_reused, key_required, offset_beyond_end, partition_out_of_range, schema_violation]
         '429':
           description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_ids`, `too_many_producers`, `too_many_segments`, `too_many_transactions`'
           content:
@@ -2961,7 +2959,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [partitions_cannot_shrink, compression_unavailable, topic_compacted, delay_exceeds_retention, invalid_filter,
+              x-codes: [partitions_cannot_shrink, compression_unavailable, topic_compacted, invalid_filter,
                 invalid_schema, schema_change_not_allowed]
         '429':
           description: The declared resources exceed a limit
@@ -3338,7 +3336,6 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/JobNotFound'}
         '409': {$ref: '#/components/responses/JobConflict'}
-        '422': {$ref: '#/components/responses/DelayExceedsRetention'}
         '429': {$ref: '#/components/responses/TooManyJobChanges'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3514,7 +3511,6 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
-        '422': {$ref: '#/components/responses/DelayExceedsRetention'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3549,7 +3545,6 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
         '409': {$ref: '#/components/responses/QueueConflict'}
-        '422': {$ref: '#/components/responses/DelayExceedsRetention'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -6245,12 +6240,6 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [group_protocol, queue_exists]
-    DelayExceedsRetention:
-      description: '`delay_exceeds_retention`: retention would delete the event before it is due again. It was not changed or acknowledged.'
-      content:
-        application/problem+json:
-          schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [delay_exceeds_retention]
     UnusableTopicOrFilter:
       description: |
         `topic_compacted`: queues do not support compacted topics, because compaction could remove undelivered events.
@@ -6799,6 +6788,7 @@ components:
             - broker_down
             - disk_full
             - disk_low
+            - holding_events
             - replica_lagging
             - limit_near
             - backup_failing
@@ -7253,7 +7243,7 @@ components:
         min_id_window_ms: {$ref: '#/components/schemas/MinIdWindow'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
-        force: {description: 'Proceed even if a lower retention is about to delete unfinished jobs or dead letters. Default: `false`.', type: boolean}
+        force: {description: 'Proceed even if a lower retention is about to delete dead letters, or jobs of webhooks. Default: `false`.', type: boolean}
 
     MinIdWindow:
       x-stability: experimental
@@ -7498,7 +7488,7 @@ components:
         due_at:
           description: |
             An alternative to `delay_ms`: the time before which queues do not deliver the event.
-            With either, the event must be due within 30 days and before the topic's retention ends.
+            With either, the event must be due within 30 days.
           type: string
           format: date-time
           examples: ['2026-01-31T12:00:00Z']
@@ -7555,7 +7545,7 @@ components:
         due_at:
           description: |
             An alternative to `delay_ms`: the time before which queues do not deliver the event.
-            With either, the event must be due within 30 days and before the topic's retention ends.
+            With either, the event must be due within 30 days.
           type: string
           format: date-time
           examples: ['2026-01-31T12:00:00Z']
@@ -7679,7 +7669,7 @@ components:
         lease_expires_at: {description: For a job in flight, type: [string, 'null'], format: date-time}
         last_error: {description: 'For a job: the reason for its last failure, or why it was dead-lettered; null if unknown', type: [string, 'null']}
         history: {$ref: '#/components/schemas/JobHistory'}
-        expires_at: {description: 'For a dead letter: the earliest time at which time-based retention can delete it', type: [string, 'null'], format: date-time}
+        expires_at: {description: 'For a dead letter: the earliest time at which retention can delete it', type: [string, 'null'], format: date-time}
         key: {description: 'A string, or any JSON with `key_schema_id`; `null` if the event has no key'}
         key_schema_id: {description: The schema with which `key` was decoded, type: integer}
         key_base64: {description: 'Replaces `key` if the key is not valid UTF-8, or needs over 512 KiB of escapes', type: string, contentEncoding: base64}
@@ -8337,7 +8327,7 @@ components:
         due_at:
           description: |
             An alternative to `delay_ms`: the time before which queues do not deliver the event.
-            With either, the event must be due within 30 days and before the topic's retention ends.
+            With either, the event must be due within 30 days.
           type: string
           format: date-time
           examples: ['2026-01-31T12:00:00Z']

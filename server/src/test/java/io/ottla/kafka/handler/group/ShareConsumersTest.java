@@ -239,7 +239,8 @@ class ShareConsumersTest {
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       producer.send(recordDueAt(Long.toString(nowMs + 3_600_000))).get();
       producer.send(recordDueAt("5")).get();
-      for (String invalid : List.of("soon", Long.toString(nowMs + 1_209_600_000))) {
+      producer.send(recordDueAt(Long.toString(nowMs + 1_209_600_000))).get();
+      for (String invalid : List.of("soon", Long.toString(nowMs + 3_000_000_000L))) {
         assertThatThrownBy(() -> producer.send(recordDueAt(invalid)).get())
             .hasCauseInstanceOf(InvalidRecordException.class);
       }
@@ -251,15 +252,14 @@ class ShareConsumersTest {
           .containsExactly("0", "1", "2", "3", "5");
     }
     var topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
-    for (ConfigEntry entry :
-        List.of(
-            new ConfigEntry("cleanup.policy", "compact"),
-            new ConfigEntry("retention.ms", "60000"))) {
-      var change = new AlterConfigOp(entry, AlterConfigOp.OpType.SET);
-      assertThatThrownBy(
-              () -> admin.incrementalAlterConfigs(Map.of(topic, List.of(change))).all().get())
-          .hasCauseInstanceOf(PolicyViolationException.class);
-    }
+    var compact =
+        new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), AlterConfigOp.OpType.SET);
+    assertThatThrownBy(
+            () -> admin.incrementalAlterConfigs(Map.of(topic, List.of(compact))).all().get())
+        .hasCauseInstanceOf(PolicyViolationException.class);
+    var shorten =
+        new AlterConfigOp(new ConfigEntry("retention.ms", "60000"), AlterConfigOp.OpType.SET);
+    admin.incrementalAlterConfigs(Map.of(topic, List.of(shorten))).all().get();
   }
 
   private ProducerRecord<String, String> recordDueAt(String dueTime) {
