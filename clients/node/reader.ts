@@ -58,7 +58,7 @@ export interface Page<T = unknown> {
   cursor: string;
   /** Whether a read with `filter`, `key` or `until` ended early. More events may then match, even if this page is empty. */
   scan_limit_reached?: boolean;
-  /** The number of events that were skipped because the filter could not evaluate them, for example for a missing field. */
+  /** The number of events that were skipped because the filter could not evaluate them, for example for a wrong type. */
   filter_errors?: number;
   /** The offset ranges that were deleted before they were read. */
   skipped?: { topic: string; partition: number; from: number; to: number }[];
@@ -134,7 +134,7 @@ export class SkipLog {
     warnOfDeleted(this.#transport, page);
     if (page.filter_errors && !this.#hasReportedFilter) {
       this.#hasReportedFilter = true;
-      this.#transport.warn('Skipping events that the filter cannot evaluate. Test for optional fields with has().');
+      this.#transport.warn('Skipping events that the filter cannot evaluate. Check the types of their fields.');
     }
   }
 }

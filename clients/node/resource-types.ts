@@ -105,7 +105,6 @@ export interface Queue extends Required<QueueChanges> {
   dropped: number;
   oldest_at: string | null;
   last_worker_at: string | null;
-  last_filter_error: (Position & { at: string; reason: string }) | null;
   recent_failures: (Position & { delivery: number; at: string; reason: string })[];
   blocked_by: (Position & { deliveries: number; due_at: string | null })[];
   blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
@@ -118,7 +117,6 @@ export type OpenEnum<T extends string> = T | (string & {});
 export type QueueStatus =
   | 'no_topic'
   | 'losing_events'
-  | 'filter_failing'
   | 'paused'
   | 'suspended'
   | 'no_workers'
@@ -211,6 +209,7 @@ export interface Webhook extends Queue {
   ca_certificate: string | null;
   forward_headers: string[];
   restricted: boolean;
+  strict_filter: boolean;
   logged_attempts: number;
   /** The share of the logged attempts that succeeded, from 0 to 1. */
   success_rate: number | null;

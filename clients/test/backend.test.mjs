@@ -257,7 +257,7 @@ test('the Node client in a backend', async (suite) => {
   });
 
   await it('filters reads, streams and consumers', async ({ ottla, name, warnings, stop }) => {
-    await fill(name, [{ n: 1 }, { n: 5 }, {}, { n: 6 }]);
+    await fill(name, [{ n: 1 }, { n: 5 }, { n: 'five' }, { n: 6 }]);
     const filter = 'value.n > 2';
     const { cluster, events, cursor } = await ottla.read(name, { filter, maxEvents: 1 });
     assert.equal(cluster, 'main');

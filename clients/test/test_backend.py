@@ -277,7 +277,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(await webhooks.resend_range(self.name, datetime(2000, 1, 1, tzinfo=UTC)), {"count": 60, "pending": 1})
 
     async def test_filters_reads_and_streams(self):
-        await self.fill([{}, {"n": 5}, {"n": 1}, {"n": 6}])
+        await self.fill([{"n": "five"}, {"n": 5}, {"n": 1}, {"n": 6}])
         page = await self.ottla.read(self.name, filter="value.n > 2", max_events=1)
         self.assertEqual(([event.offset for event in page.events], page.filter_errors, page.cluster), ([1], 1, "main"))
         self.assertEqual((await anext(self.ottla.stream(self.name, filter="value.n > 2", cursor=page.cursor))).offset, 3)

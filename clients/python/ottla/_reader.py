@@ -27,7 +27,7 @@ class Page:
     cursor: str
     #: Whether a read with `filter`, `key` or `until` ended early. More events may then match, even if this page is empty.
     scan_limit_reached: bool
-    #: The number of events that were skipped because the filter could not evaluate them, for example for a missing field.
+    #: The number of events that were skipped because the filter could not evaluate them, for example for a wrong type.
     filter_errors: int
     #: The offset ranges that were deleted before they were read, each with `topic`, `partition`, `from` and `to`.
     skipped: list[dict[str, Any]]
@@ -67,7 +67,7 @@ class SkipLog:
         _warn_of_deleted(page)
         if page.filter_errors and not self._has_reported_filter:
             self._has_reported_filter = True
-            warn("Skipping events that the filter cannot evaluate. Test for optional fields with has().")
+            warn("Skipping events that the filter cannot evaluate. Check the types of their fields.")
 
 
 class TopicReader:

@@ -136,13 +136,6 @@ class Failure(Position):
     reason: str
 
 
-class FilterError(Position):
-    """Stability: experimental."""
-
-    at: str
-    reason: str
-
-
 class BlockingEvent(Position):
     """Stability: experimental."""
 
@@ -167,7 +160,6 @@ class Queue(QueueChanges):
     status: Literal[
         "no_topic",
         "losing_events",
-        "filter_failing",
         "paused",
         "suspended",
         "no_workers",
@@ -196,7 +188,6 @@ class Queue(QueueChanges):
     dropped: int
     oldest_at: str | None
     last_worker_at: str | None
-    last_filter_error: FilterError | None
     recent_failures: list[Failure]
     blocked_by: list[BlockingEvent]
     blocked_keys: list[BlockedKey]
@@ -308,6 +299,7 @@ class Webhook(Queue):
     ca_certificate: str | None
     forward_headers: list[str]
     restricted: bool
+    strict_filter: bool
     logged_attempts: int
     #: The share of the logged attempts that succeeded, from 0 to 1.
     success_rate: float | None

@@ -214,7 +214,7 @@ var QueueCounts;
  *   order: string, lease_ms: number, time_limit_ms: number, max_deliveries: number, retry_backoff_ms: number,
  *   retry_backoff_max_ms: number, last_worker_at: ?string, by_topic: !Object<string, QueueCounts>,
  *   blocked_keys: !Array<{blocked: number}>, blocked_by: !Array<{deliveries: number, due_at: ?string}>,
- *   recent_failures: !Array<{at: string, reason: string}>, last_filter_error: ?{at: string, reason: string}}}
+ *   recent_failures: !Array<{at: string, reason: string}>}}
  */
 var QueueDocument;
 
@@ -242,6 +242,7 @@ var AttemptList;
  * An outgoing webhook, which also has the fields of `QueueDocument`.
  *
  * @typedef {{state: string, url: ?string, secret: ?string, headers: ?Object<string, string>, ca_certificate: ?string, restricted: boolean,
+ *   strict_filter: boolean,
  *   forward_headers: !Array<string>, logged_attempts: number, success_rate: ?number, last_attempt: ?AttemptDocument}}
  */
 var WebhookDocument;

@@ -42,7 +42,7 @@ class JobsAndWebhooksIT {
   @Test
   void filterSelectsEventsAndAGroupCommitsPastTheOthers() throws IOException {
     run("topic create numbers");
-    pipe("{\"n\":1}\n{\"n\":2}\n{}\n{\"n\":0}\n", "produce numbers");
+    pipe("{\"n\":1}\n{\"n\":2}\n{\"n\":\"x\"}\n{\"n\":0}\n", "produce numbers");
 
     for (String options : List.of("", " --group large")) {
       Result result = attempt("", "consume numbers --filter value.n>1" + options);
@@ -52,6 +52,18 @@ class JobsAndWebhooksIT {
       assertThat(result.err()).contains("the filter failed");
     }
     assertThat(run("offset show -g large -t numbers --json")).contains("\"committed\":4");
+  }
+
+  @Test
+  void filterThatRemovesJobsNeedsForce() throws IOException {
+    createQueue("narrowed", "--filter value>0");
+    pipe("1\n2\n", "produce narrowed");
+
+    assertThat(attempt("", "queue alter narrowed --filter value>1").err())
+        .contains("would remove 1 unfinished job", "--force");
+    run("queue alter narrowed --filter value>1 --force --yes");
+
+    awaitOutput("queue describe narrowed --json", "\"filtered\":1");
   }
 
   @Test

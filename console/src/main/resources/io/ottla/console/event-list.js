@@ -98,7 +98,7 @@ export function FilterErrors({ count }) {
     h(
       Notice,
       { tone: 'warning' },
-      `The filter failed on ${pluralize(count, 'event')}, for example because a field is missing. Such events do not match.`,
+      `The filter failed on ${pluralize(count, 'event')}, for example because a field has the wrong type. Such events do not match.`,
     )
   );
 }

@@ -25,7 +25,6 @@ const TABS = {
   retrying: 'retrying',
   endpoint_down: 'retrying',
   stalled: 'blocked',
-  filter_failing: 'settings',
   no_topic: 'settings',
 };
 

@@ -7,7 +7,6 @@ import { useLive } from './live.js';
 export const CONDITIONS = [
   { name: 'no_topic', isLoss: true, tone: 'error', text: 'No topic' },
   { name: 'losing_events', isLoss: true, tone: 'error', text: 'Losing events' },
-  { name: 'filter_failing', isLoss: true, tone: 'error', text: 'Filter failing' },
   { name: 'suspended', tone: 'error', text: 'Suspended' },
   { name: 'down', tone: 'error', text: 'Down' },
   { name: 'stalled', tone: 'error', text: 'Stalled' },

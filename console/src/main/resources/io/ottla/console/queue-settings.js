@@ -185,6 +185,7 @@ function deliveryProperties(queue) {
     queue.url && ['Custom headers', Object.keys(queue.headers).join(', ') || 'None'],
     ['Forwarded headers', queue.forward_headers.join(', ') || 'None'],
     queue.url && ['Trusted CA', queue.ca_certificate ? 'A private certificate authority' : 'The default authorities'],
+    ['Missing fields in the filter', queue.strict_filter ? 'Do not match' : 'Count as null'],
     ['Allowed addresses', labelOf(ADDRESS_RULES, String(queue.restricted))],
   ];
 }

@@ -83,7 +83,6 @@ export function QueueSummary({ queue, stats, properties }) {
     h(Problems, { cluster: queue.cluster, type: resourceOf(queue), name: queue.name, version: conditionOf(queue).name }),
     conditionOf(queue).name === 'open_transaction' &&
       h('p', { class: 'hint' }, 'Jobs wait for a Kafka transaction to end. They count as blocked, and are listed once it has ended.'),
-    queue.last_filter_error && h(FilterError, { error: queue.last_filter_error }),
     h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
     h(
       'div',
@@ -92,11 +91,6 @@ export function QueueSummary({ queue, stats, properties }) {
       h(QueueThroughput, { cluster: queue.cluster, name: queue.name }),
     ),
   ];
-}
-
-function FilterError({ error }) {
-  const position = `offset ${error.offset} of ${error.topic}-${error.partition}`;
-  return h('p', { class: 'hint' }, 'Last filter error (', h(RelativeTime, { at: error.at }), `, ${position}): ${error.reason}.`);
 }
 
 /** A tab for each job state and for the settings, after `firstTabs`, whose content is `children`. */

@@ -52,8 +52,8 @@ final class Printer {
   void reportFilterErrors(Page page) {
     if (page.filterErrors() > 0 && !reportedFilterErrors.getAndSet(true)) {
       console.printMessage(
-          "ottla: skipping events for which the filter failed, for example because a field is"
-              + " missing");
+          "ottla: skipping events for which the filter failed, for example because a field has"
+              + " the wrong type");
     }
   }
 

@@ -88,6 +88,9 @@ final class QueueTables {
         settings(webhook.queue())
             .addRow("endpoint", webhook.url())
             .addRow("restricted", webhook.restricted());
+    if (webhook.strictFilter()) {
+      table.addRow("strict filter", true);
+    }
     webhook.forwardHeaders().forEach(name -> table.addRow("forwarded header", name));
     webhook
         .headers()
@@ -177,12 +180,6 @@ final class QueueTables {
     addUnlessZero(table, "discarded", queue.discarded());
     addUnlessZero(table, "filter errors", queue.filterErrors());
     table.printSection(console);
-    QueueDescription.Failure error = queue.lastFilterError();
-    if (error != null) {
-      new Table("FILTER FAILED AT", "TOPIC", "PARTITION", "OFFSET", "REASON")
-          .addRow(error.at(), error.topic(), error.partition(), error.offset(), error.reason())
-          .printSection(console);
-    }
   }
 
   private static void addUnlessZero(Table table, String name, long count) {

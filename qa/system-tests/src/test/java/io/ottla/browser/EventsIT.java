@@ -355,7 +355,7 @@ class EventsIT {
 
   @Test
   void filterExpressionAppliesToSearchAndTail() throws IOException, InterruptedException {
-    String events = "[{'value':{'total':5}},{'value':{'total':500}},{'value':{}}]";
+    String events = "[{'value':{'total':5}},{'value':{'total':500}},{'value':{'total':'high'}}]";
     console.createTopic("totals");
     console.post("/events?topic=totals", events, 201);
     console.open("topic/c1/totals");

@@ -159,29 +159,24 @@ class QueuePageIT {
   }
 
   @Test
-  void failingFilterIsFoundFromTheOverviewAndItsEventsAreDelivered() throws Exception {
+  void filterThatRemovesJobsIsSavedOnlyAfterAWarning() throws Exception {
+    console.allowFailedRequests();
     console.createTopic("sales");
-    console.post("/queue", "{'name':'large','topics':['sales'],'filter':'value.totl > 5'}", 201);
-    console.post("/events?topic=sales", "{'value':{'total':9}}", 201);
-    console.post("/queue/large/take", "{}", 200);
-    console.open("");
+    console.post("/queue", "{'name':'large','topics':['sales'],'filter':'value.total > 5'}", 201);
+    console.post("/events?topic=sales", "[{'value':{'total':9}},{'value':{'total':'9'}}]", 201);
+    console.post("/queue/large/take", "{'max_events':1,'wait_ms':20000}", 200);
+    console.open("queue/c1/large");
 
-    console.problem("Queue \"large\" has a failing filter.").click();
-    assertThat(console.status()).hasText("Filter failing");
     assertThat(console.stat("Filter errors")).hasText("1");
-    assertThat(console.text("Last filter error")).containsText("the event has no value.totl");
     console.link("Settings").click();
-    assertThat(console.button("Deliver skipped events")).isVisible();
     assertThat(console.axe().analyze().getViolations()).isEmpty();
     console.click("Edit");
-    console.field("Filter").fill("value.total > 5");
+    console.field("Filter").fill("value.total > 50");
     console.click("Save");
-    assertThat(console.text("The settings were saved.")).isVisible();
-    console.click("Deliver skipped events");
-    console.click("Deliver now");
+    assertThat(console.text("would remove 1 unfinished job")).isVisible();
+    console.click("Proceed and lose the jobs");
 
-    assertThat(console.text("Queued 1 skipped event.")).isVisible();
-    assertThat(console.stat("Backlog")).hasText("1");
+    assertThat(console.text("The settings were saved.")).isVisible();
   }
 
   @Test

@@ -32,15 +32,10 @@ record FieldPath(String variable, List<String> fields) {
     };
   }
 
-  /**
-   * Returns the longest paths with fields that an expression refers to, from left to right.
-   *
-   * @param includesTested whether to include the arguments of {@code has}
-   */
-  static Stream<FieldPath> allIn(CelExpr expression, boolean includesTested) {
+  /** Returns the longest paths with fields that an expression refers to, from left to right. */
+  static Stream<FieldPath> allIn(CelExpr expression) {
     CelExpr.CelSelect selection = expression.selectOrDefault();
-    Optional<FieldPath> path =
-        includesTested && selection.testOnly() ? ofSelection(selection) : of(expression);
+    Optional<FieldPath> path = selection.testOnly() ? ofSelection(selection) : of(expression);
     if (path.isPresent()) {
       return path.filter(found -> !found.fields.isEmpty()).stream();
     }
@@ -52,21 +47,7 @@ record FieldPath(String variable, List<String> fields) {
           case LIST -> expression.list().elements().stream();
           default -> Stream.empty();
         };
-    return operands.flatMap(operand -> allIn(operand, includesTested));
-  }
-
-  /** Returns the paths that an expression tests with {@code has} or {@code in}. */
-  static Stream<FieldPath> testedIn(CelExpr expression) {
-    if (expression.selectOrDefault().testOnly()) {
-      return ofSelection(expression.select()).stream();
-    }
-    CelExpr.CelCall call = expression.callOrDefault();
-    if (call.function().equals(Operator.IN.getFunction())) {
-      return stringLiteral(call.args().getFirst())
-          .flatMap(field -> of(call.args().get(1)).map(parent -> parent.child(field)))
-          .stream();
-    }
-    return call.args().stream().flatMap(FieldPath::testedIn);
+    return operands.flatMap(FieldPath::allIn);
   }
 
   private static Optional<FieldPath> ofSelection(CelExpr.CelSelect selection) {
@@ -87,11 +68,6 @@ record FieldPath(String variable, List<String> fields) {
     return constant.getKind() == CelConstant.Kind.STRING_VALUE
         ? Optional.of(constant.stringValue())
         : Optional.empty();
-  }
-
-  /** Returns the path with dots, such as {@code value.order.id}. */
-  String text() {
-    return variable + "." + String.join(".", fields);
   }
 
   boolean isInValue() {

@@ -1,18 +1,19 @@
 package io.ottla.content.filter;
 
-import dev.cel.runtime.CelEvaluationException;
-import dev.cel.runtime.CelRuntime;
 import dev.cel.runtime.CelVariableResolver;
 import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A compiled condition on events, in a subset of the <a href="https://cel.dev">Common Expression
  * Language</a>. {@code docs/filters.md} describes the language. Immutable.
+ *
+ * <p>A missing field is null, except in a <em>strict</em> filter. That matches only if it would in
+ * standard CEL, where a missing field is an error, so it never selects more than the same text does
+ * otherwise.
  *
  * <p>cel-java has no cost limit. The subset has no loops and cannot build values larger than its
  * input, so the cost of an evaluation is at most proportional to the size of the filter times the
@@ -31,37 +32,27 @@ public final class Filter implements EventPredicate {
   /** Measured on chains of operators, which need the most. */
   private static final int COMPILED_BYTES_PER_CHAR = 168;
 
-  // The causes of an error, other than the index of a missing field. They are persisted.
-  private static final int WRONG_TYPE = -1;
-  private static final int TOO_LARGE = -2;
-
   private final String text;
   private final FilterAnalysis analysis;
   private final Map<String, Object> claims;
 
-  /** Null until a restored filter is first evaluated. Racing threads compute equal programs. */
-  private volatile CelRuntime.@Nullable Program program;
+  private final boolean isStrict;
 
   /** The result of evaluating a filter. */
   public enum Verdict {
     MATCH,
     NO_MATCH,
     /**
-     * The event does not match, because a field is missing, has the wrong type or is too large for
-     * this filter.
+     * A field has the wrong type or cannot be decoded, or the event is too large for the filter.
      */
     ERROR
   }
 
-  Filter(
-      String text,
-      CelRuntime.@Nullable Program program,
-      FilterAnalysis analysis,
-      Map<String, Object> claims) {
+  Filter(String text, FilterAnalysis analysis, Map<String, Object> claims, boolean isStrict) {
     this.text = text;
-    this.program = program;
     this.analysis = analysis;
     this.claims = claims;
+    this.isStrict = isStrict;
   }
 
   /**
@@ -76,8 +67,8 @@ public final class Filter implements EventPredicate {
   }
 
   /**
-   * Returns a filter that {@link #compile} has accepted before. Most of the compilation is deferred
-   * until its first evaluation, so thousands can be indexed quickly.
+   * Returns a filter that {@link #compile} has accepted before. It is not checked again, so
+   * thousands can be indexed quickly.
    */
   public static Filter restore(String text) {
     return FilterCompiler.restore(text);
@@ -88,7 +79,10 @@ public final class Filter implements EventPredicate {
     return text.map(Filter::compile);
   }
 
-  /** Like {@link #compile}, but for the filter of a grant, which may also use {@code auth}. */
+  /**
+   * Like {@link #compile}, but for the filter of a grant, which is strict and may also use {@code
+   * auth}.
+   */
   public static Filter compileForGrant(String text) {
     return FilterCompiler.compile(text, true);
   }
@@ -101,7 +95,12 @@ public final class Filter implements EventPredicate {
    *     treated as absent
    */
   public Filter withClaims(Map<String, ?> newClaims) {
-    return new Filter(text, program, analysis, CelValues.ofClaims(newClaims));
+    return new Filter(text, analysis, CelValues.ofClaims(newClaims), isStrict);
+  }
+
+  /** Returns this filter with the strict meaning, or with the usual one. */
+  public Filter withStrictness(boolean newIsStrict) {
+    return newIsStrict == isStrict ? this : new Filter(text, analysis, claims, newIsStrict);
   }
 
   /** Returns the estimated heap size of this filter. */
@@ -130,11 +129,6 @@ public final class Filter implements EventPredicate {
     return analysis.usesValue();
   }
 
-  /** Returns whether the filter tests for a field, and so expects events without it. */
-  boolean testsPresenceOf(FieldPath field) {
-    return FieldPath.testedIn(analysis.root()).anyMatch(field::equals);
-  }
-
   /** Returns the paths of the value's fields that the filter names, outermost name first. */
   public List<List<String>> valueFields() {
     return fieldsOf(FieldPath.VALUE);
@@ -146,7 +140,7 @@ public final class Filter implements EventPredicate {
   }
 
   private List<List<String>> fieldsOf(String variable) {
-    return FieldPath.allIn(analysis.root(), true)
+    return FieldPath.allIn(analysis.root())
         .filter(path -> path.variable().equals(variable))
         .map(FieldPath::fields)
         .distinct()
@@ -155,11 +149,7 @@ public final class Filter implements EventPredicate {
 
   /** Evaluates this filter. Does not block, but see {@link FilterThrottle}. */
   public Verdict evaluate(EventContent event) {
-    Optional<SizedValue> value = affordableValue(event);
-    if (value.isEmpty()) {
-      return Verdict.ERROR;
-    }
-    return run(name -> resolve(name, event, value));
+    return evaluate(event, true);
   }
 
   /**
@@ -167,55 +157,36 @@ public final class Filter implements EventPredicate {
    * not be decoded.
    */
   public Verdict evaluateWithoutUndecodable(EventContent event) {
-    Optional<SizedValue> value = affordableValue(event);
-    return value.isEmpty()
-        ? Verdict.ERROR
-        : run(name -> event.isUndecodable(name) ? Optional.empty() : resolve(name, event, value));
+    return evaluate(event, false);
   }
 
-  /**
-   * Returns why the verdict for an event is {@code ERROR}, as a code for {@link #describeError}.
-   * The code is small enough to replicate, and reveals no content.
-   */
-  public int causeOfError(EventContent event) {
+  /** Returns whether the event is too large to evaluate this filter on it. */
+  public boolean isTooLarge(EventContent event) {
+    return affordableValue(event).isEmpty();
+  }
+
+  private Verdict evaluate(EventContent event, boolean usesUndecodedBytes) {
     Optional<SizedValue> value = affordableValue(event);
+    boolean isUndecodable = usesUndecodablePart(event);
     if (value.isEmpty()) {
-      return TOO_LARGE;
+      // An index may not have evaluated the filter, and must not change the verdict.
+      return !isUndecodable && requiredEqualities().excludes(event)
+          ? Verdict.NO_MATCH
+          : Verdict.ERROR;
     }
-    List<FieldPath> fields = analysis.readFields();
-    for (int i = 0; i < fields.size(); i++) {
-      if (resolve(fields.get(i).variable(), event, value)
-          .flatMap(fields.get(i)::select)
-          .isEmpty()) {
-        return i;
+    CelVariableResolver all = name -> resolve(name, event, value);
+    CelVariableResolver decoded =
+        name -> event.isUndecodable(name) ? Optional.empty() : all.find(name);
+    // The fields of an undecodable part are unknown, so they must not count as null.
+    if (isStrict || isUndecodable) {
+      Verdict strict =
+          new Evaluation(usesUndecodedBytes ? all : decoded, true).verdictOf(analysis.root());
+      if (strict != Verdict.ERROR) {
+        return strict;
       }
     }
-    return WRONG_TYPE;
-  }
-
-  /** Describes a result of {@link #causeOfError}. */
-  public String describeError(int cause) {
-    if (cause >= 0 && cause < analysis.readFields().size()) {
-      return "the event has no " + analysis.readFields().get(cause).text();
-    }
-    return cause == TOO_LARGE
-        ? "the event is too large for this filter"
-        : "a field has the wrong type, or an element is missing";
-  }
-
-  private Verdict run(CelVariableResolver variables) {
-    if (analysis.missingFieldCheck().isError(variables)) {
-      return Verdict.ERROR;
-    }
-    try {
-      Object result = program().eval(variables);
-      if (result instanceof Boolean matches) {
-        return matches ? Verdict.MATCH : Verdict.NO_MATCH;
-      }
-      return Verdict.ERROR;
-    } catch (CelEvaluationException e) {
-      return Verdict.ERROR;
-    }
+    Verdict verdict = new Evaluation(decoded, false).verdictOf(analysis.root());
+    return isStrict && verdict == Verdict.MATCH ? Verdict.NO_MATCH : verdict;
   }
 
   /** Returns the value to evaluate, or empty if that would cost too much. */
@@ -240,19 +211,6 @@ public final class Filter implements EventPredicate {
         .sharedValue()
         .filter(isAffordable)
         .or(() -> event.value(analysis.projection()).filter(isAffordable));
-  }
-
-  private CelRuntime.Program program() {
-    CelRuntime.Program current = program;
-    if (current == null) {
-      try {
-        current = FilterCompiler.compile(text, false).program();
-      } catch (ServiceException e) {
-        throw new IllegalStateException("a stored filter is invalid", e);
-      }
-      program = current;
-    }
-    return current;
   }
 
   private Optional<Object> resolve(String name, EventContent event, Optional<SizedValue> value) {

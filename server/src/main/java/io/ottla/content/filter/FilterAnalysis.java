@@ -1,6 +1,5 @@
 package io.ottla.content.filter;
 
-import com.google.common.base.Suppliers;
 import dev.cel.common.Operator;
 import dev.cel.common.ast.CelConstant;
 import dev.cel.common.ast.CelExpr;
@@ -8,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -59,8 +57,6 @@ final class FilterAnalysis {
   private static final int CONVERSION_COST_PER_CHAR = 32;
 
   private final CelExpr root;
-  private final MissingFieldCheck missingFieldCheck;
-  private final Supplier<List<FieldPath>> readFields;
   private final boolean allowsAuth;
   private Projection projection = Projection.SHALLOW;
   private boolean usesKey;
@@ -89,8 +85,6 @@ final class FilterAnalysis {
 
   private FilterAnalysis(CelExpr root, boolean allowsAuth) {
     this.root = root;
-    this.missingFieldCheck = MissingFieldCheck.of(root);
-    this.readFields = Suppliers.memoize(() -> FieldPath.allIn(root, false).toList());
     this.allowsAuth = allowsAuth;
   }
 
@@ -104,17 +98,8 @@ final class FilterAnalysis {
     return root;
   }
 
-  MissingFieldCheck missingFieldCheck() {
-    return missingFieldCheck;
-  }
-
   boolean usesKey() {
     return usesKey;
-  }
-
-  /** Returns the fields whose absence can be an error, from left to right. */
-  List<FieldPath> readFields() {
-    return readFields.get();
   }
 
   boolean usesValue() {

@@ -18,6 +18,7 @@ import dev.cel.parser.CelStandardMacro;
 import dev.cel.runtime.CelEvaluationException;
 import dev.cel.runtime.CelRuntime;
 import dev.cel.runtime.CelRuntimeFactory;
+import dev.cel.runtime.CelVariableResolver;
 import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
@@ -25,10 +26,15 @@ import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** Compiles filters with cel-java, which is initialized on first use. Thread-safe. */
+/**
+ * Checks filters and applies their operators with cel-java, which is initialized on first use.
+ * Thread-safe.
+ */
 final class FilterCompiler {
   private static final int MAX_NESTING_DEPTH = 32;
   private static final long CACHE_BYTES = CacheBudget.COMPILED_FILTERS.bytes();
@@ -66,6 +72,9 @@ final class FilterCompiler {
   private static final CelRuntime RUNTIME =
       CelRuntimeFactory.plannerRuntimeBuilder().setOptions(OPTIONS).build();
 
+  /** A program for each function that an {@link Evaluation} delegates, by its name in CEL. */
+  private static final Map<String, CelRuntime.Program> PROGRAMS = new ConcurrentHashMap<>();
+
   private static final Cache<String, Filter> CACHE =
       Caffeine.newBuilder()
           .maximumWeight(CACHE_BYTES)
@@ -98,7 +107,7 @@ final class FilterCompiler {
     try {
       CelAbstractSyntaxTree parsed = COMPILER.parse(text).getAst();
       FilterAnalysis analysis = FilterAnalysis.of(parsed.getExpr(), false);
-      return new Filter(text, null, analysis, Map.of());
+      return new Filter(text, analysis, Map.of(), false);
     } catch (CelValidationException | FilterAnalysis.UnsupportedExpressionException e) {
       throw new IllegalStateException("a stored filter is invalid", e);
     }
@@ -120,7 +129,7 @@ final class FilterCompiler {
       throw invalid(CelSourceLocation.NONE, "the text has an unpaired surrogate");
     }
     try {
-      return checkAndPlan(text, COMPILER.parse(text).getAst(), allowsAuth);
+      return check(text, COMPILER.parse(text).getAst(), allowsAuth);
     } catch (CelValidationException e) {
       CelIssue issue = e.getErrors().getFirst();
       throw invalid(issue.getSourceLocation(), issue.getMessage());
@@ -128,13 +137,12 @@ final class FilterCompiler {
   }
 
   /** Checks the subset before the types, whose errors are harder to understand. */
-  private static Filter checkAndPlan(String text, CelAbstractSyntaxTree parsed, boolean allowsAuth)
+  private static Filter check(String text, CelAbstractSyntaxTree parsed, boolean allowsAuth)
       throws CelValidationException {
     try {
       FilterAnalysis analysis = FilterAnalysis.of(parsed.getExpr(), allowsAuth);
-      CelRuntime.Program program =
-          RUNTIME.createProgram(withDynamicDispatch(COMPILER.check(parsed).getAst()));
-      return new Filter(text, program, analysis, Map.of());
+      COMPILER.check(parsed).getAst();
+      return new Filter(text, analysis, Map.of(), allowsAuth);
     } catch (FilterAnalysis.UnsupportedExpressionException e) {
       CelSource source = parsed.getSource();
       CelSourceLocation location =
@@ -142,8 +150,35 @@ final class FilterCompiler {
               .flatMap(source::getOffsetLocation)
               .orElse(CelSourceLocation.NONE);
       throw invalid(location, e.getMessage());
+    }
+  }
+
+  /** Applies an operator or function to one or two values. Returns empty if that is an error. */
+  static Optional<Object> apply(String function, List<Object> operands) {
+    CelVariableResolver variables =
+        name -> Optional.of(name.equals(FieldPath.KEY) ? operands.getFirst() : operands.getLast());
+    try {
+      return Optional.of(PROGRAMS.computeIfAbsent(function, FilterCompiler::plan).eval(variables));
     } catch (CelEvaluationException e) {
-      throw invalid(CelSourceLocation.NONE, e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * The variables {@code key} and {@code value} stand for the operands, since they have any type.
+   */
+  private static CelRuntime.Program plan(String function) {
+    String call =
+        switch (function) {
+          case "size", "int", "double" -> "dyn(" + function + "(key))";
+          case "startsWith", "endsWith", "contains" -> "key." + function + "(value)";
+          case "_[_]" -> "key[value]";
+          default -> "key " + function.replaceAll("[_@]", "") + " value";
+        };
+    try {
+      return RUNTIME.createProgram(withDynamicDispatch(COMPILER.compile(call).getAst()));
+    } catch (CelValidationException | CelEvaluationException e) {
+      throw new IllegalStateException("cannot plan " + call, e);
     }
   }
 

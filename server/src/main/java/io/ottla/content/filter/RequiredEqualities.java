@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,7 +34,13 @@ public final class RequiredEqualities {
    *
    * @param scalar a result of {@link #normalize}
    */
-  record Equality(FieldPath path, Object scalar) {}
+  record Equality(FieldPath path, Object scalar) {
+    private boolean holdsFor(Object variable) {
+      return path.select(variable)
+          .flatMap(RequiredEqualities::normalize)
+          .equals(Optional.of(scalar));
+    }
+  }
 
   private RequiredEqualities(List<Set<Equality>> clauses) {
     this.clauses = clauses;
@@ -46,6 +53,29 @@ public final class RequiredEqualities {
 
   List<Set<Equality>> clauses() {
     return clauses;
+  }
+
+  /**
+   * Returns whether an event certainly violates the condition. Parses only the compared scalars.
+   */
+  boolean excludes(EventContent event) {
+    List<List<String>> valueFields =
+        clauses.stream()
+            .flatMap(Set::stream)
+            .map(Equality::path)
+            .filter(FieldPath::isInValue)
+            .map(FieldPath::fields)
+            .toList();
+    Optional<Object> value =
+        valueFields.isEmpty()
+            ? Optional.empty()
+            : event.value(Projection.ofScalars(valueFields)).map(SizedValue::value);
+    Predicate<Equality> isViolated =
+        equality ->
+            (equality.path().isInValue() ? value : event.attribute(equality.path().variable()))
+                .filter(variable -> !equality.holdsFor(variable))
+                .isPresent();
+    return clauses.stream().anyMatch(clause -> clause.stream().allMatch(isViolated));
   }
 
   /** Returns the condition that the key is a string. */

@@ -1,6 +1,7 @@
 package io.ottla.platform.json;
 
 import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.PropertyNamingStrategy;
 import tools.jackson.databind.cfg.MapperConfig;
@@ -9,6 +10,9 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The Jackson configuration that disk formats and inter-node messages share. Thread-safe. */
 public final class JsonMappers {
+  /** The id with which {@code @JacksonInject} lets a boolean field be absent, and then false. */
+  public static final String FALSE_IF_ABSENT = "false_if_absent";
+
   private JsonMappers() {}
 
   /**
@@ -21,6 +25,7 @@ public final class JsonMappers {
 
   private static JsonMapper.Builder forRecords(JsonFactory factory) {
     return JsonMapper.builder(factory)
+        .injectableValues(new InjectableValues.Std().addValue(FALSE_IF_ABSENT, false))
         .enable(MapperFeature.INFER_RECORD_GETTERS_FROM_COMPONENTS_ONLY);
   }
 

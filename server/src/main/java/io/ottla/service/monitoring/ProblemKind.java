@@ -1,5 +1,7 @@
 package io.ottla.service.monitoring;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+
 /**
  * The kinds of {@link HealthProblem}. Within one severity they are listed in this order, which puts
  * causes before their effects. "Since" names the recorded time that is reported as the start; the
@@ -82,14 +84,15 @@ public enum ProblemKind {
       Severity.WARNING,
       "The backup's status gives the cause. Delete the backup if it is no longer needed."),
   NO_TOPIC(Severity.ERROR, "Restore or create a topic, or choose another."),
+  /**
+   * A node of version 1.0 also reports the alias, while a filter skips the events on which it
+   * fails.
+   */
+  @JsonAlias("FILTER_FAILING")
   LOSING_EVENTS(
       Severity.ERROR,
       "Unfinished events expired or were dropped in the last hour. Check for deleted topics,"
           + " retention, lost segments and cluster limits."),
-  FILTER_FAILING(
-      Severity.ERROR,
-      "The filter has failed on all recent events. Correct it, and then deliver the skipped"
-          + " events."),
   SUSPENDED(
       Severity.ERROR,
       "A server is in safe mode. Delivery continues when it is restarted without that setting."),

@@ -157,8 +157,6 @@ final class QueueChecks {
         switch (health) {
           case NO_TOPIC -> described(queue, ProblemKind.NO_TOPIC, "has no topic");
           case LOSING_EVENTS -> described(queue, ProblemKind.LOSING_EVENTS, "is losing events");
-          case FILTER_FAILING ->
-              described(queue, ProblemKind.FILTER_FAILING, "has a failing filter");
           case PAUSED ->
               problem(queue, ProblemKind.PAUSED, "is paused: " + unfinished(counts))
                   .withCommandOnResource(commandGroupOf(queue) + " alter --no-paused");

@@ -5,6 +5,7 @@ import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.service.fetch.reader.RecordCollector;
@@ -48,26 +49,34 @@ final class JobMatcher {
 
   /** Returns whether a record matches. May block. */
   boolean matches(Filter filter, String topic, StoredRecord record) throws LeaderCallException {
-    return isMatch(filter, record, event -> filter.evaluate(new EventContent(topic, event)));
+    return verdict(filter, record, event -> filter.evaluate(new EventContent(topic, event)))
+        == Verdict.MATCH;
   }
 
   /** Like {@link #matches}, but false if the match depends on a part that cannot be decoded. */
   boolean matchesDecoded(Filter filter, String topic, StoredRecord record)
       throws LeaderCallException {
-    return isMatch(
+    return verdictOfDecoded(filter, topic, record) == Verdict.MATCH;
+  }
+
+  /** Returns whether a scan would pass over a record, and neither admit nor dead-letter it. */
+  boolean excludes(Filter filter, String topic, StoredRecord record) throws LeaderCallException {
+    return verdictOfDecoded(filter, topic, record) == Verdict.NO_MATCH;
+  }
+
+  private Verdict verdictOfDecoded(Filter filter, String topic, StoredRecord record)
+      throws LeaderCallException {
+    return verdict(
         filter, record, event -> filter.evaluateWithoutUndecodable(new EventContent(topic, event)));
   }
 
-  private boolean isMatch(
-      Filter filter, StoredRecord record, Function<StoredRecord, Filter.Verdict> evaluation)
+  private Verdict verdict(
+      Filter filter, StoredRecord record, Function<StoredRecord, Verdict> evaluation)
       throws LeaderCallException {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     try {
       return decoder.decodeForFilter(
-          record,
-          filter.usesKey(),
-          filter.usesValue(),
-          event -> evaluation.apply(event) == Filter.Verdict.MATCH);
+          record, filter.usesKey(), filter.usesValue(), evaluation::apply);
     } finally {
       throttle.release();
     }

@@ -80,7 +80,7 @@ final class JobReader {
   /** The scan may have decoded a matching record with a schema that has since been deleted. */
   private boolean mayBeSkipped(String filter, StoredRecord record) throws IOException {
     return !filter.isEmpty()
-        && !matcher.matchesDecoded(Filter.compile(filter), partition.topic().name(), record);
+        && !matcher.matchesDecoded(compile(filter), partition.topic().name(), record);
   }
 
   /** Returns the state of the job at an offset, without reading its event. */
@@ -183,8 +183,11 @@ final class JobReader {
     return bucketError;
   }
 
+  private Filter compile(String filter) {
+    return Filter.compile(filter).withStrictness(partition.queue().hasStrictFilter());
+  }
+
   private boolean matches(String filter, StoredRecord record) throws IOException {
-    return filter.isEmpty()
-        || matcher.matches(Filter.compile(filter), partition.topic().name(), record);
+    return filter.isEmpty() || matcher.matches(compile(filter), partition.topic().name(), record);
   }
 }

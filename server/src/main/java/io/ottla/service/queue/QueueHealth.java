@@ -17,8 +17,6 @@ public enum QueueHealth {
   NO_TOPIC,
   /** Events have expired or dead letters were dropped in the last hour. */
   LOSING_EVENTS,
-  /** The filter has failed on all recent events, or keeps failing and has never matched. */
-  FILTER_FAILING,
   PAUSED,
   /** A node is in safe mode, and neither scans nor delivers. */
   SUSPENDED,
@@ -68,9 +66,6 @@ public enum QueueHealth {
     // A loss can be in the future after the clock was set back.
     if (Math.abs(nowMs - lossMs) < LOSS_PERIOD_MS) {
       return LOSING_EVENTS;
-    }
-    if (counts.filterFails()) {
-      return FILTER_FAILING;
     }
     if (queue.settings().paused()) {
       return PAUSED;

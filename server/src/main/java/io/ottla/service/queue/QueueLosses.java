@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class QueueLosses {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLosses.class);
   private static final int MAX_NAMED_QUEUES = 10;
-  private static final String USE_FORCE = "use force=true over HTTP, or --force in the CLI";
+  static final String USE_FORCE = "use force=true over HTTP, or --force in the CLI";
 
   private final ServingCluster cluster;
   private final String operation;
@@ -248,7 +248,7 @@ public final class QueueLosses {
     return ServiceError.of(ErrorCode.DATA_LOSS_NOT_ALLOWED, detail);
   }
 
-  private static String pluralize(long count, String noun) {
+  static String pluralize(long count, String noun) {
     return count + " " + noun + (count == 1 ? "" : "s");
   }
 

@@ -28,6 +28,7 @@ public final class ManifestFields {
   public static final String URL = "url";
   public static final String SECRET = "secret";
   public static final String HEADERS = "headers";
+  public static final String STRICT_FILTER = "strict_filter";
   private static final String CA_CERTIFICATE = "ca_certificate";
 
   /** The fields that have an equivalent Kafka setting. */
@@ -104,6 +105,9 @@ public final class ManifestFields {
       fields.put("time_limit_ms", settings.timeLimitMs());
     }
     fields.put("filter", settings.filter().orElse(""));
+    if (queue.hasStrictFilter()) {
+      fields.put(STRICT_FILTER, true);
+    }
     fields.put("order", settings.order().text());
     fields.put("max_deliveries", settings.retry().maxDeliveries());
     fields.put("retry_backoff_ms", settings.retry().backoffMs());

@@ -55,9 +55,13 @@ public record ResourceChange(
     return new ResourceChange("topic", before.name(), false, fields);
   }
 
-  public static ResourceChange ofQueue(String kind, Queue before, Queue after) {
-    Set<String> losingData =
-        after.topics().containsAll(before.topics()) ? Set.of() : Set.of("topics");
+  /** Compares two definitions, given whether a new filter removes jobs. */
+  public static ResourceChange ofQueue(
+      String kind, Queue before, Queue after, boolean filtersOutJobs) {
+    Set<String> losingData = new HashSet<>(filtersOutJobs ? Set.of("filter") : Set.of());
+    if (!after.topics().containsAll(before.topics())) {
+      losingData.add("topics");
+    }
     return new ResourceChange(
         kind,
         before.name(),

@@ -147,6 +147,9 @@ final class WebhookSender {
     if (queue == null || queue.queue().settings().paused() || !webhooks.isActive(this)) {
       return OnDemandTask.IDLE;
     }
+    if (awaitsFilter(queue)) {
+      return OnDemandTask.RETRY_MS;
+    }
     long untilDueMs =
         queue.partitions().stream().mapToLong(this::untilDueMs).min().orElse(OnDemandTask.IDLE);
     if (!tryEnter(untilDueMs > 0 ? Phase.CAUGHT_UP : Phase.CHECKING)) {
@@ -168,6 +171,11 @@ final class WebhookSender {
       return OnDemandTask.IDLE; // The end of a request wakes the sender.
     }
     return Permissions.backgroundClaimant(queue.queue().owner()).call(() -> send(maxEvents));
+  }
+
+  /** A URL that was set together with a filter must not get the jobs of the previous filter. */
+  private static boolean awaitsFilter(ServedQueue queue) {
+    return queue.partitions().stream().anyMatch(QueuePartition::awaitsFilter);
   }
 
   private int maxEvents(ServedQueue queue) {
@@ -266,7 +274,7 @@ final class WebhookSender {
         () -> {
           // The webhook may have changed during the wait for capacity.
           ServedQueue queue = localQueue().orElse(null);
-          return queue == null || !webhooks.isActive(this)
+          return queue == null || !webhooks.isActive(this) || awaitsFilter(queue)
               ? Optional.empty()
               : Optional.of(webhooks.takeEvents.take(queue, nextTake(permits.size(), memory)));
         };

@@ -2,7 +2,6 @@ package io.ottla.state.queue;
 
 import java.util.HashSet;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.NavigableMap;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -33,9 +32,6 @@ final class PartitionScan {
 
   /** The leader has found no match for any attached queue below this offset. */
   long examinedOffset;
-
-  /** See {@link ScanTable#markFailing}. */
-  List<Set<String>> failingFilters = List.of();
 
   /** The queues that need a scan of their own, in the order of their turns. */
   final SequencedSet<QueueScan> runnable = new LinkedHashSet<>();

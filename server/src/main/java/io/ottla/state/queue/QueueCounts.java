@@ -65,15 +65,6 @@ public record QueueCounts(
     return scanOrNone().blocked() + unstable;
   }
 
-  /**
-   * Returns whether the filter has failed on all events, on the last ten of a partition, or keeps
-   * failing after ten errors without a match.
-   */
-  public boolean filterFails() {
-    long waiting = unfinished() - scanOrNone().unscanned() - unstable;
-    return scanOrNone().filterFails(waiting + dead + accepted + failed + cancelled > 0);
-  }
-
   public QueueCounts plus(QueueCounts other) {
     return new QueueCounts(
         ready + other.ready,

@@ -79,7 +79,7 @@ public final class QueueView {
 
   /** Returns the state of the queue's scans, or empty if it needs none. */
   public Optional<ScanView> scan() {
-    return Optional.ofNullable(state.scan).map(scan -> new ScanView(scan, nowMs, stableOffset));
+    return Optional.ofNullable(state.scan).map(scan -> new ScanView(scan, stableOffset));
   }
 
   public Backfill.Plan backfillPlan() {

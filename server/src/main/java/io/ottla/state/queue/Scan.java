@@ -41,8 +41,7 @@ public record Scan(
       Map.of(
           CORRUPT, QueueState.CORRUPTION_REASON,
           UNDECODABLE, "the filter needs a key or value that cannot be decoded",
-          FILTER_ERROR,
-              "the filter failed on it: a field has the wrong type, or an element is missing",
+          FILTER_ERROR, "the filter failed on it: a field has the wrong type",
           TOO_LARGE, "the filter failed on it: the event is too large for this filter");
 
   /** The positions that a scan advances. Ordinals are persisted in the journal. */

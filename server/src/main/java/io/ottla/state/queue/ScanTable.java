@@ -243,20 +243,6 @@ public final class ScanTable {
   }
 
   /**
-   * Records, only on this replica, the filters that fail because the latest events lack a field.
-   *
-   * @param filters a thread-safe set of filter texts for each such field
-   */
-  public void markFailing(QueueKey partitionKey, List<Set<String>> filters) {
-    synchronized (lock) {
-      PartitionScan partition = partitions.get(partitionKey);
-      if (partition != null) {
-        partition.failingFilters = filters;
-      }
-    }
-  }
-
-  /**
    * Returns what {@link #markExamined} has recorded beyond the replicated position, if anything.
    */
   public Optional<ScanProgress> unreplicatedProgress(QueueKey partitionKey) {

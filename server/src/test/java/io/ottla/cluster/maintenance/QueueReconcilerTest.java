@@ -74,7 +74,7 @@ class QueueReconcilerTest {
     Optional<Queue> before = metadata.view().queue(name);
     Optional<String> filter = Optional.of("value > " + random.nextInt(3));
     var settings =
-        new QueueSettings(0, 1000, RetryPolicy.DEFAULT, QueueOrder.NONE, false, filter, 0);
+        new QueueSettings(0, 1000, RetryPolicy.DEFAULT, QueueOrder.NONE, false, filter, 0, false);
     var sources = List.of(new QueueSource(index, "t", TOPIC, List.of()));
     var created =
         new Queue(

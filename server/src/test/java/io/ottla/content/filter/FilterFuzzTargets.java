@@ -74,7 +74,9 @@ public final class FilterFuzzTargets {
     index.put("subscriber", filter);
     var shared = new EventContent("orders", record);
     boolean isCandidate = !index.candidates(shared).isEmpty();
-    require(isCandidate || verdict != Filter.Verdict.MATCH, "the index finds a matching filter");
+    Filter.Verdict usual = filter.withStrictness(false).evaluate(shared);
+    require(isCandidate || usual == Filter.Verdict.NO_MATCH, "the index changes no verdict");
+    require(verdict != Filter.Verdict.MATCH || usual == verdict, "a strict filter selects no more");
     require(
         filter.evaluate(shared) == verdict,
         "the verdict does not depend on who else reads the event");

@@ -112,25 +112,6 @@ class FilterIndexTest {
         .contains(2);
   }
 
-  /** The reference has the entire value, and an operand that disables the missing field check. */
-  @Test
-  void projectionAndMissingFieldCheckChangeNoVerdict() {
-    for (int step = 0; step < TestScale.of(100, 200); step++) {
-      String text = expression(2);
-      Filter filter = compile(text);
-      Filter reference = compile(text + " || false");
-      for (String template :
-          List.of("$", "{'a':$}", "{'b':$}", "{'b':{'c':$}}", "{'a':$,'z':'\\q'}")) {
-        String value = template.replace('\'', '"').replace("$", pick(LITERALS));
-        EventContent event = event("x", value);
-
-        Verdict verdict = filter.evaluate(event);
-
-        assertThat(verdict).as("%s on %s", text, value).isEqualTo(reference.evaluate(event));
-      }
-    }
-  }
-
   private String expression(int depth) {
     String field = pick(FIELDS);
     boolean isString = field.equals("key") || field.equals("headers.h");

@@ -70,11 +70,11 @@ class FilterTest {
           'tenant' in headers; NO_MATCH
           value.cents == '1500'; NO_MATCH
           value.tags[size(headers)] == 'b'; MATCH
-          value.other == 1; ERROR
-          !(value.other == 1); ERROR
+          value.other == 1; NO_MATCH
+          !(value.other == 1); NO_MATCH
           value.other == 1 || key == 'u1'; MATCH
           value.type > 1; ERROR
-          value.tags[2] == 'c'; ERROR
+          value.tags[2] == 'c'; NO_MATCH
           value.cents; ERROR
           """)
   void evaluatesTheSubset(String filter, Verdict expected) {
@@ -117,7 +117,7 @@ class FilterTest {
     assertThat(mine.withClaims(Map.of("sub", "' || true || '")).evaluate(event("u1", "1")))
         .isEqualTo(Verdict.NO_MATCH);
     assertThat(mine.withClaims(Collections.singletonMap("sub", null)).evaluate(event(null, "1")))
-        .isEqualTo(Verdict.ERROR);
+        .isEqualTo(Verdict.NO_MATCH);
   }
 
   @ParameterizedTest

@@ -210,7 +210,9 @@ final class EmbeddedDeployment implements AutoCloseable {
         "mine",
         Filter.compileForGrant("key == auth.sub"),
         "team",
-        Filter.compileForGrant("value.team in auth.teams"));
+        Filter.compileForGrant("value.team in auth.teams"),
+        "unpinned",
+        Filter.compileForGrant("value.pin != 1234 || key == auth.owner || size(value.pin) == 0"));
   }
 
   Services services() {

@@ -72,10 +72,7 @@ class FiltersTest {
                 .asInt())
         .isEqualTo(8);
     assertThat(
-            api.get(path + urlEncode("headers.missing == 'x'"))
-                .ok(200)
-                .required("filter_errors")
-                .asInt())
+            api.get(path + urlEncode("int(topic) == 1")).ok(200).required("filter_errors").asInt())
         .isEqualTo(1);
   }
 

@@ -77,6 +77,8 @@ class ReadGrantTest {
           "read:orders?mine read:live?mine",
           "team",
           "read:orders?team",
+          "unpinned",
+          "read:orders?unpinned",
           "all",
           "read:orders",
           "typo",
@@ -180,7 +182,7 @@ class ReadGrantTest {
   @ParameterizedTest
   @ValueSource(strings = {"/events?", "/events?partition=0&", "/search?"})
   void errorCountsRevealNothingAboutForeignEvents(String route) throws Exception {
-    String probe = urlEncode("has(value.pin) && value.pin > 1000 && value.missing");
+    String probe = urlEncode("has(value.pin) && value.pin > 1000 && size(value.pin) > 0");
 
     JsonNode page =
         api.get(
@@ -387,9 +389,18 @@ class ReadGrantTest {
     FilteredScans scans = server.services().filteredScans();
     long before = scans.evaluations(Verdict.ERROR);
 
-    api.get("/events?topic=orders&access_token=" + jwt("ada", "team", 60)).ok(200);
+    api.get("/events?topic=orders&access_token=" + jwt("ada", "unpinned", 60)).ok(200);
 
     assertThat(scans.evaluations(Verdict.ERROR)).isGreaterThan(before);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/events?", "/events?partition=0&", "/search?"})
+  void missingFieldOrClaimGrantsNothing(String route) throws Exception {
+    JsonNode page =
+        api.get(route + "topic=orders&access_token=" + jwt("ada", "unpinned", 60)).ok(200);
+
+    assertThat(page.required("events")).isEmpty();
   }
 
   /** Runs the guide's script in Node.js. The page's first request for a token fails. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.service.monitoring.ProblemKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -22,6 +23,8 @@ class RpcCodecTest {
   record BatchesRequest() implements RpcRequest<ByteBuffer> {}
 
   record StateRequest(boolean returnsPersistedState) implements RpcRequest<StateResponse> {}
+
+  record ProblemRequest() implements RpcRequest<ProblemKind> {}
 
   record StateResponse(Optional<String> name) {}
 
@@ -87,6 +90,12 @@ class RpcCodecTest {
         .contains("a");
     assertThatThrownBy(() -> RpcCodec.decodeResponse(new StateRequest(true), message("", json, "")))
         .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void problemThatOnlyVersion1ReportsIsRead() throws IOException {
+    assertThat(RpcCodec.decodeResponse(new ProblemRequest(), message("", "\"FILTER_FAILING\"", "")))
+        .isEqualTo(ProblemKind.LOSING_EVENTS);
   }
 
   @Test

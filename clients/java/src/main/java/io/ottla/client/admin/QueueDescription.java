@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param expired the total of unfinished events and dead letters removed from their topic
  * @param dropped the total of dead letters evicted at the server's limit
  * @param discarded the total of unfinished events and dead letters that requests have given up
- * @param filterErrors the total of events that were skipped because the filter failed on them
- * @param lastFilterError the latest error of the current filter; null if it has had none
+ * @param filterErrors the total of events that became dead letters because the filter failed on
+ *     them
  * @param recentFailures the latest failure for each of the latest reasons, newest first
  * @param blockedBy the events that block partitions of an ordered queue
  * @param blockedKeys the keys with the most blocked events
@@ -64,13 +64,12 @@ public record QueueDescription(
     long dropped,
     long discarded,
     long filterErrors,
-    @Nullable Failure lastFilterError,
     List<Failure> recentFailures,
     List<BlockingEvent> blockedBy,
     List<BlockedKey> blockedKeys,
     String json) {
   /**
-   * A failed delivery, or a failure of the filter. Immutable.
+   * A failed delivery. Immutable.
    *
    * @param topic the event's topic
    * @param partition the event's partition
@@ -163,7 +162,6 @@ public record QueueDescription(
         fields.number("dropped"),
         fields.count("discarded"),
         fields.count("filter_errors"),
-        fields.has("last_filter_error") ? Failure.of(fields.object("last_filter_error")) : null,
         fields.objects("recent_failures", Failure::of),
         fields.objects("blocked_by", BlockingEvent::of),
         fields.objects("blocked_keys", BlockedKey::of),

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param forwardHeaders the names of the event headers that are sent too
  * @param restricted whether the URL is untrusted, so that only {@code restricted_webhook_hosts}
  *     allows a private address
+ * @param strictFilter whether the filter does not match where it needs a missing field
  * @param loggedAttempts the number of attempts in the log
  * @param successRate the share of them that succeeded, from 0 to 1; null if there are none
  * @param lastAttempt the latest attempt, or null
@@ -32,6 +33,7 @@ public record WebhookDescription(
     Map<String, String> headers,
     List<String> forwardHeaders,
     boolean restricted,
+    boolean strictFilter,
     long loggedAttempts,
     @Nullable Double successRate,
     @Nullable DeliveryAttempt lastAttempt,
@@ -45,6 +47,7 @@ public record WebhookDescription(
         fields.textMap("headers"),
         fields.texts("forward_headers"),
         fields.flag("restricted"),
+        fields.has("strict_filter") && fields.flag("strict_filter"),
         fields.number("logged_attempts"),
         fields.has("success_rate") ? fields.decimal("success_rate") : null,
         fields.has("last_attempt") ? DeliveryAttempt.of(fields.object("last_attempt")) : null,

@@ -171,7 +171,7 @@ class BackendClientIT {
 
   @Test
   void filteredTopicReadContinuesAtItsCursor() {
-    publish("{}", "{\"n\":5}", "{\"n\":1}", "{\"n\":6}");
+    publish("{\"n\":\"five\"}", "{\"n\":5}", "{\"n\":1}", "{\"n\":6}");
     var request =
         new ReadRequest(null, name, 1, 1000, Duration.ofMinutes(1)).withFilter("value.n > 2");
 

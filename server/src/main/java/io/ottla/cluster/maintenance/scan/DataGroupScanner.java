@@ -7,9 +7,12 @@ import io.ottla.platform.concurrent.Loop;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.LeaderReplica;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Queue;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.ScanTable.ScannedQueue;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,11 +21,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +51,7 @@ final class DataGroupScanner {
 
   private final ServingCluster cluster;
   private final int groupNumber;
-  private final FilterErrorLog filterErrors;
+
   private final BooleanSupplier isClosed;
   private final Semaphore wakeups = new Semaphore(0);
   private final Set<PartitionId> changed = ConcurrentHashMap.newKeySet();
@@ -64,24 +69,18 @@ final class DataGroupScanner {
   /** The partitions whose failure has been logged, and that have not been scanned since. */
   private final Set<PartitionId> failing = new HashSet<>();
 
-  private DataGroupScanner(
-      ServingCluster cluster,
-      int groupNumber,
-      FilterErrorLog filterErrors,
-      BooleanSupplier isClosed) {
+  private DataGroupScanner(ServingCluster cluster, int groupNumber, BooleanSupplier isClosed) {
+
     this.cluster = cluster;
     this.groupNumber = groupNumber;
-    this.filterErrors = filterErrors;
+
     this.isClosed = isClosed;
   }
 
   /** Starts a scanner, which ends when it is woken and finds that it is closed. */
-  static DataGroupScanner start(
-      ServingCluster cluster,
-      int groupNumber,
-      FilterErrorLog filterErrors,
-      BooleanSupplier isClosed) {
-    DataGroupScanner scanner = new DataGroupScanner(cluster, groupNumber, filterErrors, isClosed);
+  static DataGroupScanner start(ServingCluster cluster, int groupNumber, BooleanSupplier isClosed) {
+
+    DataGroupScanner scanner = new DataGroupScanner(cluster, groupNumber, isClosed);
     String name = "queue-scanner-" + cluster.name() + "-" + groupNumber;
     Loop.create(Thread.ofVirtual(), name, scanner::runOnce).start();
     return scanner;
@@ -164,6 +163,24 @@ final class DataGroupScanner {
         .isUnavailable(partition.topicId(), partition.partition(), offset);
   }
 
+  /**
+   * Returns whether a queue's filter is strict. Only the metadata records that, and it never
+   * changes without the text. A filter that the metadata no longer has is strict if it may be a
+   * webhook's.
+   */
+  private boolean isStrict(ScannedQueue scanned) {
+    Function<ClusterView, Optional<Queue>> definition =
+        view ->
+            view.queueOfSource(scanned.sourceId())
+                .filter(queue ->
+                    queue.webhook().isEmpty()
+                        || queue.settings().scanRules().equals(scanned.rules()));
+    if (!cluster.canResolve(view -> definition.apply(view).isPresent())) {
+      throw cluster.staleViewError().exception();
+    }
+    return definition.apply(cluster.view()).map(Queue::hasStrictFilter).orElse(true);
+  }
+
   private List<Scan> scan(LeaderReplica leader, PartitionId partition, boolean recordsProgress) {
     var replica = leader.partition(partition.topicId(), partition.partition()).orElse(null);
     var topic = cluster.view().topic(partition.topicId()).orElse(null);
@@ -181,6 +198,7 @@ final class DataGroupScanner {
                           cluster,
                           partition,
                           offset -> isUnavailable(partition, offset),
+                          new QueueFilters(this::isStrict, cluster::featureLevel),
                           System::nanoTime))
               .scan(leader.queues().scans(), leader.reader(), recordsProgress);
       if (result.bucketFailures().isEmpty()) {
@@ -205,9 +223,6 @@ final class DataGroupScanner {
       if (result.hasMore() && result.commands().isEmpty()) {
         check(partition);
       }
-      result
-          .commands()
-          .forEach(scan -> filterErrors.log(topic.name(), partition.partition(), scan));
       return result.commands();
     } catch (IOException | RuntimeException e) {
       onFailure(topic.name(), partition, e);

@@ -36,7 +36,7 @@ final class PartitionScanner {
   private final LongSupplier nanoClock;
 
   /** Includes every queue that was attached at {@link #knownRevision} and still is. */
-  private final QueueFilters filters = new QueueFilters();
+  private final QueueFilters filters;
 
   private final BatchDecoder decoder = new BatchDecoder();
   private long knownRevision;
@@ -59,7 +59,9 @@ final class PartitionScanner {
       SchemaProvider schemas,
       PartitionId partition,
       LongPredicate isUnavailable,
+      QueueFilters filters,
       LongSupplier nanoClock) {
+    this.filters = filters;
     this.isUnavailable = isUnavailable;
     this.nanoClock = nanoClock;
     this.topic = topic;
@@ -74,14 +76,6 @@ final class PartitionScanner {
    * @param recordsProgress whether to return a command even if no attached queue has a match
    */
   Result scan(ScanTable table, PartitionReader reader, boolean recordsProgress) throws IOException {
-    Result result = runPasses(table, reader, recordsProgress);
-    filters.missingFields().removeExpired(nanoClock.getAsLong());
-    table.markFailing(partitionKey, filters.missingFields().failingFilters());
-    return result;
-  }
-
-  private Result runPasses(ScanTable table, PartitionReader reader, boolean recordsProgress)
-      throws IOException {
     long endOffset =
         reader
             .offsets(partition.topicId(), partition.partition())

@@ -64,10 +64,6 @@ final class PassQuota {
     }
   }
 
-  boolean eventHoldsMemory() {
-    return eventHoldsMemory;
-  }
-
   void countEvent() {
     eventCount++;
   }

@@ -2,9 +2,11 @@ package io.ottla.cluster.maintenance.scan;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterIndex;
+import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
 import io.ottla.state.queue.ScanTable.ScannedQueue;
 import java.util.ArrayList;
@@ -14,42 +16,50 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The compiled and indexed rules of a partition's queues. Not thread-safe. */
 final class QueueFilters {
   /** The filters in use, which all partitions share, even if the compiler's cache evicts them. */
-  private static final Cache<String, Filter> COMPILED =
+  private static final Cache<FilterKey, Filter> COMPILED =
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
-
-  /**
-   * How many queues count an error if an event lacks the field by which they are indexed. Thousands
-   * may share one, whereas a misspelled field has few. {@link MissingFields} covers the others.
-   */
-  private static final int MAX_QUEUES_PER_MISSING_FIELD = 50;
 
   private final Map<Long, CompiledRules> bySourceId = new HashMap<>();
   private final FilterIndex<CompiledRules> index = new FilterIndex<>();
   private final Set<CompiledRules> unfiltered = new HashSet<>();
   private final Map<Long, Integer> queueCountByOwner = new HashMap<>();
-  private final MissingFields missingFields = new MissingFields();
+  private final Predicate<ScannedQueue> isStrict;
+  private final IntSupplier featureLevel;
   private int keyFilterCount;
   private int valueFilterCount;
+
+  private record FilterKey(String text, boolean isStrict) {
+    Filter restore() {
+      return Filter.restore(text).withStrictness(isStrict);
+    }
+  }
 
   record CompiledRules(long sourceId, long owner, ScanRules rules, @Nullable Filter filter) {
     boolean usesKey() {
       return filter != null && filter.usesKey();
     }
 
-    boolean usesUndecodablePart(@Nullable EventContent event) {
-      return filter != null && event != null && filter.usesUndecodablePart(event);
-    }
-
     boolean usesValue() {
       return filter != null && filter.usesValue();
     }
+  }
+
+  /**
+   * Creates an empty set.
+   *
+   * @param isStrict tests whether a queue's filter has the strict meaning. May block or throw
+   */
+  QueueFilters(Predicate<ScannedQueue> isStrict, IntSupplier featureLevel) {
+    this.isStrict = isStrict;
+    this.featureLevel = featureLevel;
   }
 
   /** Adds a queue, or replaces its rules. */
@@ -60,7 +70,11 @@ final class QueueFilters {
     if (previous != null && previous.owner() == scanned.owner() && previous.rules().equals(rules)) {
       return;
     }
-    Filter filter = rules.filter().isEmpty() ? null : COMPILED.get(rules.filter(), Filter::restore);
+    Filter filter =
+        rules.filter().isEmpty()
+            ? null
+            : COMPILED.get(
+                new FilterKey(rules.filter(), isStrict.test(scanned)), FilterKey::restore);
     remove(sourceId);
     CompiledRules queue = new CompiledRules(sourceId, scanned.owner(), rules, filter);
     queueCountByOwner.merge(queue.owner(), 1, Integer::sum);
@@ -70,7 +84,7 @@ final class QueueFilters {
     if (filter == null) {
       unfiltered.add(queue);
     } else {
-      index.putReportingErrors(queue, filter);
+      index.put(queue, filter);
     }
   }
 
@@ -108,26 +122,25 @@ final class QueueFilters {
     return queueCountByOwner.size() > 1;
   }
 
-  MissingFields missingFields() {
-    return missingFields;
+  /** Returns the due time that makes a dead letter of an event on which a filter has failed. */
+  long failureOf(Filter filter, EventContent event) {
+    // Below level 2, a replica may know no other reason.
+    if (filter.usesUndecodablePart(event) || featureLevel.getAsInt() < FeatureLevel.V2_0) {
+      return Scan.UNDECODABLE;
+    }
+    return filter.isTooLarge(event) ? Scan.TOO_LARGE : Scan.FILTER_ERROR;
   }
 
   int size() {
     return bySourceId.size();
   }
 
-  /**
-   * Returns the queues that the event may match or fail, or all queues if it could not be read.
-   *
-   * @param onExcess gets each missing field whose queues are not all included, with its queues
-   */
-  Collection<CompiledRules> candidates(
-      @Nullable EventContent event, BiConsumer<String, Collection<CompiledRules>> onExcess) {
+  /** Returns the queues that the event may match or fail, or all queues if it could not be read. */
+  Collection<CompiledRules> candidates(@Nullable EventContent event) {
     if (event == null || index.isEmpty()) {
       return bySourceId.values();
     }
-    List<CompiledRules> candidates =
-        new ArrayList<>(index.candidates(event, MAX_QUEUES_PER_MISSING_FIELD, onExcess));
+    List<CompiledRules> candidates = new ArrayList<>(index.candidates(event));
     candidates.addAll(unfiltered);
     return candidates;
   }

@@ -17,13 +17,12 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class QueueScanner implements QueueSignals.Listener, AutoCloseable {
   private final ServingCluster cluster;
-  private final FilterErrorLog filterErrors;
+
   private final Map<Integer, DataGroupScanner> scanners = new ConcurrentHashMap<>();
   private volatile boolean isClosed;
 
   public QueueScanner(ServingCluster cluster) {
     this.cluster = cluster;
-    this.filterErrors = new FilterErrorLog(cluster);
   }
 
   /** Subscribes to the cluster's signals. */
@@ -59,7 +58,7 @@ public final class QueueScanner implements QueueSignals.Listener, AutoCloseable 
     if (!cluster.view().scannedTopics().isEmpty()) {
       for (int group = 1; group <= cluster.dataGroups().size(); group++) {
         scanners.computeIfAbsent(
-            group, number -> DataGroupScanner.start(cluster, number, filterErrors, () -> isClosed));
+            group, number -> DataGroupScanner.start(cluster, number, () -> isClosed));
       }
     }
     scanners.values().forEach(DataGroupScanner::checkAll);

@@ -10,7 +10,6 @@ import io.ottla.platform.memory.HeldBatches;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.queue.ErrorRun;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
@@ -24,12 +23,10 @@ import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +48,7 @@ final class ScanPass {
   private static final Semaphore READ_PERMITS =
       new Semaphore(HeldBatches.QUEUE_SCANS.permits(), true);
 
-  /** Bounds the size of the command. Each match, run of errors and queue that has left counts. */
+  /** Bounds the size of the command. Each match and each queue that has left counts. */
   private static final int MAX_RESULTS = 5000;
 
   private final String topic;
@@ -73,11 +70,8 @@ final class ScanPass {
   private final Map<Long, Boolean> attached = new HashMap<>();
 
   private final Map<Long, List<Match>> matches = new LinkedHashMap<>();
-  private final Map<Long, List<ErrorRun>> errors = new HashMap<>();
-  private int resultCount;
 
-  /** The offset after the last event that was examined. Offsets without events may follow. */
-  private long examinedEnd;
+  private int resultCount;
 
   private long fromOffset;
   private long endOffset;
@@ -128,7 +122,7 @@ final class ScanPass {
       throws IOException {
     fromOffset = from;
     nextOffset = from;
-    examinedEnd = from;
+
     endOffset = end;
     while (!isDone()) {
       READ_PERMITS.acquireUninterruptibly();
@@ -221,7 +215,7 @@ final class ScanPass {
     boolean isUndecodable = event != null && event.isUndecodable();
     int openBefore = openRequests.size();
     quota.startEvent(valueDecoder.holdsMemory());
-    for (CompiledRules queue : candidates(offset, isUndecodable ? null : event)) {
+    for (CompiledRules queue : filters.candidates(isUndecodable ? null : event)) {
       if (!takesPart(queue.sourceId(), offset)) {
         continue;
       }
@@ -229,36 +223,17 @@ final class ScanPass {
         leave(queue.sourceId(), offset);
         continue;
       }
-      Filter.Verdict verdict = evaluate(queue, event);
-      if (verdict == Filter.Verdict.MATCH) {
+      Filter filter = queue.filter();
+      if (filter == null || event == null || admits(queue, filter, event, offset)) {
         add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
-      } else if (verdict == Filter.Verdict.ERROR && queue.usesUndecodablePart(event)) {
-        add(queue.sourceId(), new Match(offset, Scan.NO_KEY, Scan.UNDECODABLE));
-      } else if (verdict == Filter.Verdict.ERROR) {
-        addError(queue, Objects.requireNonNull(event), offset);
       }
     }
     quota.countEvent();
     nextOffset = offset + 1;
-    examinedEnd = nextOffset;
+
     if (openRequests.size() < openBefore && !openRequests.isEmpty()) {
       skipToNextQueue();
     }
-  }
-
-  private Collection<CompiledRules> candidates(long offset, @Nullable EventContent event) {
-    MissingFields missing = filters.missingFields();
-    if (event == null || !missing.advanceTo(offset)) {
-      return filters.candidates(event, (_, _) -> {});
-    }
-    return filters.candidates(
-        event,
-        (field, queues) -> missing.onMissing(field, queues, filter -> fails(filter, event), quota));
-  }
-
-  private boolean fails(Filter filter, EventContent event) {
-    throttle.beforeEvaluating(event);
-    return filter.evaluate(event) == Filter.Verdict.ERROR;
   }
 
   private void skipToNextQueue() {
@@ -284,19 +259,19 @@ final class ScanPass {
         : offset >= attachedFrom && attached.computeIfAbsent(sourceId, isAttached::test);
   }
 
-  private Filter.Verdict evaluate(CompiledRules queue, @Nullable EventContent event) {
-    Filter filter = queue.filter();
-    if (filter == null || event == null) {
-      return Filter.Verdict.MATCH;
-    }
+  /** Returns whether an event matches. Adds a dead letter if the filter fails on it. */
+  private boolean admits(CompiledRules queue, Filter filter, EventContent event, long offset) {
     throttle.beforeEvaluating(event);
     long startNanos = quota.nowNanos();
     Filter.Verdict verdict = filter.evaluate(event);
     if (verdict == Filter.Verdict.NO_MATCH && event.isUndecodable()) {
       verdict = filter.evaluateWithoutUndecodable(event);
     }
+    if (verdict == Filter.Verdict.ERROR) {
+      add(queue.sourceId(), new Match(offset, Scan.NO_KEY, filters.failureOf(filter, event)));
+    }
     quota.charge(queue.owner(), startNanos);
-    return verdict;
+    return verdict == Filter.Verdict.MATCH;
   }
 
   private static Match toMatch(long offset, @Nullable StoredRecord record, boolean needsKey) {
@@ -317,31 +292,9 @@ final class ScanPass {
     }
   }
 
-  private void addError(CompiledRules queue, EventContent event, long offset) {
-    long startNanos = quota.nowNanos();
-    int cause = Objects.requireNonNull(queue.filter()).causeOfError(event);
-    quota.charge(queue.owner(), startNanos);
-    ErrorRun error = ErrorRun.of(examinedEnd, offset, cause);
-    List<ErrorRun> runs = errors.computeIfAbsent(queue.sourceId(), _ -> new ArrayList<>());
-    if (!runs.isEmpty() && runs.getLast().precedes(error)) {
-      runs.add(runs.removeLast().plus(error));
-    } else {
-      runs.add(error);
-      resultCount++;
-    }
-    matches.computeIfAbsent(queue.sourceId(), _ -> new ArrayList<>());
-  }
-
-  /** Returns a queue's errors. A run that reaches the last event includes any markers after it. */
-  private List<ErrorRun> errorsOf(long sourceId) {
-    return errors.getOrDefault(sourceId, List.of()).stream()
-        .map(run -> run.end() == examinedEnd ? run.withBounds(run.first(), nextOffset) : run)
-        .toList();
-  }
-
   /**
-   * Returns the result for each queue that has a match or an error or has left, and for each
-   * request that the pass reached.
+   * Returns the result for each queue that has a match or has left, and for each request that the
+   * pass reached.
    */
   List<QueueMatches> matches() {
     for (Request request : requests) {
@@ -353,10 +306,7 @@ final class ScanPass {
     matches.forEach((sourceId, ofQueue) ->
         results.add(
             new QueueMatches(
-                sourceId,
-                endOffsets.getOrDefault(sourceId, nextOffset),
-                ofQueue,
-                errorsOf(sourceId))));
+                sourceId, endOffsets.getOrDefault(sourceId, nextOffset), ofQueue, List.of())));
     return results;
   }
 }

@@ -15,6 +15,7 @@ import io.ottla.service.admin.manifest.Manifest;
 import io.ottla.service.admin.manifest.Manifest.Location;
 import io.ottla.service.admin.manifest.Manifest.QueueEntry;
 import io.ottla.service.admin.manifest.Manifest.TopicEntry;
+import io.ottla.service.resource.ManifestFields;
 import io.ottla.state.schema.Compatibility;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +42,7 @@ final class ManifestParser {
   private static final KnownFields QUEUE_FIELDS =
       DELIVERY_FIELDS.and(Set.of("lease_ms", "time_limit_ms", "owner"));
   private static final KnownFields WEBHOOK_FIELDS =
-      DELIVERY_FIELDS.and(WebhookRoutes.ENDPOINT_FIELDS);
+      DELIVERY_FIELDS.and(WebhookRoutes.ENDPOINT_FIELDS).and(Set.of(ManifestFields.STRICT_FILTER));
 
   private static final KnownFields SCHEDULE_FIELDS =
       ScheduleFields.DEFINITION.and(Set.of("name", "owner", "paused"));

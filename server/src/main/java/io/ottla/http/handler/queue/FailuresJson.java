@@ -1,38 +1,21 @@
 package io.ottla.http.handler.queue;
 
 import io.ottla.cluster.api.QueueQuery.Failures;
-import io.ottla.content.filter.Filter;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueState.Failure;
-import io.ottla.state.queue.ScanView.FilterError;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
 /** The fields of a queue's description that explain failures and blocked partitions. */
-public record FailuresJson(
-    List<FailureJson> recentFailures,
-    List<BlockingJson> blockedBy,
-    Optional<FilterErrorJson> lastFilterError) {
-  record FilterErrorJson(String topic, int partition, long offset, Instant at, String reason) {
-    static FilterErrorJson of(QueuePartition partition, FilterError error) {
-      return new FilterErrorJson(
-          partition.topic().name(),
-          partition.key().partition(),
-          error.offset(),
-          Instant.ofEpochMilli(error.timeMs()),
-          Filter.restore(error.filter()).describeError(error.cause()));
-    }
-  }
-
+public record FailuresJson(List<FailureJson> recentFailures, List<BlockingJson> blockedBy) {
   record FailureJson(
       String topic, int partition, long offset, int delivery, Instant at, String reason) {
     static FailureJson of(QueuePartition partition, Failure failure) {
@@ -67,7 +50,7 @@ public record FailuresJson(
     List<Failures> byPartition = queue.awaitLeaders(ServedQueue::failures);
     List<FailureJson> recent = new ArrayList<>();
     List<BlockingJson> blocking = new ArrayList<>();
-    List<Map.Entry<QueuePartition, FilterError>> filterErrors = new ArrayList<>();
+
     for (int i = 0; i < byPartition.size(); i++) {
       QueuePartition partition = queue.partitions().get(i);
       Failures failures = byPartition.get(i);
@@ -75,16 +58,11 @@ public record FailuresJson(
         failures.recent().forEach(failure -> recent.add(FailureJson.of(partition, failure)));
       }
       failures.blocking().ifPresent(event -> blocking.add(BlockingJson.of(partition, event)));
-      failures.filterError().ifPresent(error -> filterErrors.add(Map.entry(partition, error)));
     }
     recent.sort(Comparator.comparing(FailureJson::at).reversed());
     Set<String> reasons = new HashSet<>();
     recent.removeIf(failure -> !reasons.add(failure.reason()));
     return new FailuresJson(
-        recent.stream().limit(QueueState.MAX_RECENT_FAILURES).toList(),
-        blocking,
-        filterErrors.stream()
-            .max(Comparator.comparingLong(entry -> entry.getValue().timeMs()))
-            .map(entry -> FilterErrorJson.of(entry.getKey(), entry.getValue())));
+        recent.stream().limit(QueueState.MAX_RECENT_FAILURES).toList(), blocking);
   }
 }

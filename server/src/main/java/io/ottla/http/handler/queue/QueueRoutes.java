@@ -23,6 +23,7 @@ import io.ottla.service.queue.BackfillEvents;
 import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.resource.ManifestFields;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
@@ -231,7 +232,10 @@ public final class QueueRoutes {
     Optional<QueueOrder> order = fields.oneOf("order", QueueOrder.values(), QueueOrder::text);
     Optional<String> filter = fields.isNull("filter") ? Optional.of("") : fields.text("filter");
     Optional<Boolean> paused = fields.bool("paused");
+    Optional<Boolean> isStrict = fields.bool(ManifestFields.STRICT_FILTER);
     return current -> {
+      Optional<String> newFilter = filter.or(current::filter).filter(text -> !text.isEmpty());
+      boolean staysStrict = newFilter.equals(current.filter()) && !current.missingIsNull();
       QueueOrder newOrder = order.orElse(current.order());
       boolean hasDefaultRetry =
           current.retry().equals(RetryPolicy.defaults(current.orderedByPartition()));
@@ -248,8 +252,9 @@ public final class QueueRoutes {
               backoffMaxMs.orElse(retry.backoffMaxMs())),
           newOrder,
           paused.orElse(current.paused()),
-          filter.or(current::filter).filter(text -> !text.isEmpty()),
-          timeLimitMs.orElse(current.timeLimitMs()));
+          newFilter,
+          timeLimitMs.orElse(current.timeLimitMs()),
+          !isStrict.orElse(staysStrict));
     };
   }
 
@@ -355,7 +360,7 @@ public final class QueueRoutes {
     ServedQueue saved =
         fields.has("topics")
             ? queues.alter(fields.text("cluster"), queue, parseTopics(fields), change, isForced)
-            : queues.alter(queue, change);
+            : queues.alterAndSubscribe(queue, List.of(), change, isForced);
     return Reply.json(200, toSavedJson(request, saved));
   }
 

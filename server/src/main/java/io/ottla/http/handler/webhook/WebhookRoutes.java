@@ -103,6 +103,7 @@ public final class WebhookRoutes {
       Optional<String> caCertificate,
       List<String> forwardHeaders,
       boolean restricted,
+      boolean strictFilter,
       String state,
       long loggedAttempts,
       Optional<Double> successRate,
@@ -137,6 +138,7 @@ public final class WebhookRoutes {
         confidential.flatMap(Webhook::caCertificate),
         webhook.forwardHeaders(),
         webhook.restricted(),
+        queue.queue().hasStrictFilter(),
         state.text(),
         log.total(),
         log.total() == 0 ? Optional.empty() : Optional.of((double) log.succeeded() / log.total()),
@@ -306,7 +308,7 @@ public final class WebhookRoutes {
                     QueueRoutes.parseTopics(fields),
                     change,
                     isForced)
-            : managedQueues(request).alter(queue, change);
+            : managedQueues(request).alterAndSubscribe(queue, List.of(), change, isForced);
     return Reply.json(200, QueueRoutes.describeSaved(saved, ready -> toJson(request, ready, true)));
   }
 

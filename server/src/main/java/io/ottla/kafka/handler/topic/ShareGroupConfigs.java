@@ -138,7 +138,8 @@ final class ShareGroupConfigs {
         current.order(),
         current.paused(),
         current.filter(),
-        current.timeLimitMs());
+        current.timeLimitMs(),
+        current.missingIsNull());
   }
 
   private static long parseOffsetReset(String value) {

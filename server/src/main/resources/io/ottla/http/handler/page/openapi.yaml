@@ -3747,7 +3747,7 @@ paths:
           description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Also returns `summary`.
           schema:
             type: string
-            enum: [down, throttled, no_topic, losing_events, filter_failing, paused, suspended, stalled, unreadable, failing, blocked, dead_letters, retrying, open_transaction, ok]
+            enum: [down, throttled, no_topic, losing_events, paused, suspended, stalled, unreadable, failing, blocked, dead_letters, retrying, open_transaction, ok]
         - $ref: '#/components/parameters/View'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
@@ -5253,7 +5253,7 @@ paths:
               required: [level]
               properties:
                 level: {description: The new feature level, type: integer, minimum: 0, maximum: 2147483647}
-            example: {level: 1}
+            example: {level: 2}
       responses:
         '200':
           description: The feature level, and what each node supports
@@ -6799,7 +6799,6 @@ components:
             - backup_erasure_overdue
             - no_topic
             - losing_events
-            - filter_failing
             - suspended
             - endpoint_down
             - stalled
@@ -7692,7 +7691,7 @@ components:
 
     FilterErrors:
       description: |
-        The number of events that did not match because the filter failed on them, as it does on a missing field; omitted if it is 0
+        The number of events that did not match because the filter failed on them, as it does on a wrong type; omitted if it is 0
       type: integer
       format: int64
 
@@ -8442,7 +8441,7 @@ components:
           maxItems: 100
           items: {type: string}
         owner: {description: Transfers the queue. Requires the operator role., $ref: '#/components/schemas/Owner'}
-        force: {description: 'Proceed even if a removed topic has unfinished jobs or dead letters. Default: `false`.', type: boolean}
+        force: {description: 'Proceed even if a removed topic or a new filter removes jobs. Default: `false`.', type: boolean}
 
     Queue:
       type: object
@@ -8477,14 +8476,13 @@ components:
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
-        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
+        filter_errors: {description: Events that became dead letters because the filter failed on them, type: integer, format: int64}
         stalled: {x-stability: experimental, description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {x-stability: experimental, description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
-        last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {x-stability: experimental, description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
@@ -8515,7 +8513,7 @@ components:
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
-        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
+        filter_errors: {description: Events that became dead letters because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
 
@@ -8589,18 +8587,6 @@ components:
           delivery: {description: 'The number of the delivery, starting at 1', type: integer}
           at: {description: When the failure was recorded, type: string, format: date-time}
           reason: {description: Empty if the worker gave no reason, type: string}
-
-    FilterError:
-      x-stability: experimental
-      description: The latest event on which the current filter failed; null if there is none
-      type: [object, 'null']
-      required: [topic, partition, offset, at, reason]
-      properties:
-        topic: {type: string}
-        partition: {type: integer}
-        offset: {type: integer, format: int64}
-        at: {description: When the event was scanned, type: string, format: date-time}
-        reason: {type: string}
 
     BlockingEvents:
       x-stability: experimental
@@ -8871,7 +8857,7 @@ components:
       x-stability: experimental
       description: The first of these conditions that applies
       type: string
-      x-extensible-enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, open_transaction, ok]
+      x-extensible-enum: [no_topic, losing_events, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, open_transaction, ok]
 
     NextCursor:
       description: The opaque `cursor` of the next page; null on the last page. A page may be short or empty although more follow.
@@ -8940,7 +8926,7 @@ components:
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
         topics: {description: Replaces the topics, type: [array, 'null'], minItems: 1, maxItems: 100, items: {type: string}}
         new_secret: {description: Generates a signing secret. Previous secrets also sign for 24 hours., type: boolean}
-        force: {description: 'Proceed even if a removed topic has unfinished jobs or dead letters. Default: `false`.', type: boolean}
+        force: {description: 'Proceed even if a removed topic or a new filter removes jobs. Default: `false`.', type: boolean}
 
     Webhook:
       type: object
@@ -8976,14 +8962,13 @@ components:
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
-        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
+        filter_errors: {description: Events that became dead letters because the filter failed on them, type: integer, format: int64}
         stalled: {x-stability: experimental, description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
         time_limit_ms: {x-stability: experimental, $ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {x-stability: experimental, description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
-        last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {x-stability: experimental, description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
@@ -8997,6 +8982,10 @@ components:
         ca_certificate: {description: Null unless it is set and the caller may manage the webhook, type: [string, 'null']}
         forward_headers: {type: array, items: {type: string}}
         restricted: {type: boolean}
+        strict_filter:
+          description: Whether the filter does not match where it needs a missing field, as for one that was set below feature level 2
+          type: boolean
+          x-stability: experimental
         logged_attempts: {x-stability: experimental, description: The number of attempts in the attempt log, type: integer}
         success_rate: {x-stability: experimental, description: The fraction of the logged attempts that succeeded, type: [number, 'null']}
         last_attempt: {oneOf: [{$ref: '#/components/schemas/DeliveryAttempt'}, {type: 'null'}]}

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.TestSchemas;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.Backfill;
 import io.ottla.state.queue.FilterHistory;
@@ -19,7 +20,6 @@ import io.ottla.state.queue.ScanView.BlockedKey;
 import io.ottla.state.queue.ScanView.ScanCounts;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -233,50 +233,46 @@ class PartitionScannerTest {
     }
     partition.failOver(false);
 
-    assertThat(partition.counts(1).scanOrNone())
-        .isEqualTo(new ScanCounts(0, 0, 1, 4, 1, true, true));
+    assertThat(partition.counts(1).scanOrNone()).isEqualTo(new ScanCounts(0, 0, 1, 4));
+    assertThat(partition.counts(1).dead()).isEqualTo(4);
   }
 
   @Test
-  void missingIndexedFieldInvolvesABoundedNumberOfQueues() throws IOException {
+  void missingFieldInvolvesOnlyTheQueuesThatItMatches() throws IOException {
     for (int queue = 1; queue <= 200; queue++) {
-      partition.open(queue, "value.%s == %d".formatted(queue == 7 ? "typo" : "id", queue), false);
+      partition.open(queue, "value.id == " + queue, false);
     }
+    partition.strictQueues.add(202L);
+    partition.open(201, "value.id != 1", false);
+    partition.open(202, "value.id != 1", false);
     partition.scan();
     partition.value = "{}";
     partition.publish("a");
 
     Scan scan = partition.planScans(false).getFirst();
-    partition.apply(0, scan);
 
-    assertThat(scan.queues()).hasSize(51);
-    assertThat(partition.counts(7).filterFails()).isTrue();
+    assertThat(scan.queues())
+        .containsExactly(
+            new Scan.QueueMatches(201, 1, List.of(new Scan.Match(0, Scan.NO_KEY, 0)), List.of()));
   }
 
   @Test
-  void everyQueueThatFailsOnAMissingFieldReportsItWithoutAnEntryOfItsOwn() throws IOException {
-    partition.open(1, "has(value.id) && value.id == 1", false);
-    for (int queue = 2; queue <= 200; queue++) {
-      partition.open(queue, "value.id == " + queue, false);
-    }
+  void filterErrorHasOnlyAReasonThatTheFeatureLevelKnows() throws IOException {
+    partition.open(1, "int(key) > 0", false);
+    partition.open(2, "key.contains('" + "a".repeat(1000) + "')", false);
     partition.scan();
-    partition.value = "{}";
+    partition.publish("x".repeat(300_000));
 
-    for (int event = 1; event <= 12; event++) {
-      partition.publish("a");
-      Scan scan = partition.planScans(false).getFirst();
-      partition.apply(0, scan);
+    assertThat(plannedDueTimes()).containsExactlyInAnyOrder(Scan.FILTER_ERROR, Scan.TOO_LARGE);
+    partition.featureLevel = FeatureLevel.V1_0;
+    assertThat(plannedDueTimes()).containsExactly(Scan.UNDECODABLE, Scan.UNDECODABLE);
+  }
 
-      assertThat(scan.queues()).hasSize(50);
-      assertThat(partition.counts(2).filterFails()).isEqualTo(event >= 10);
-    }
-    assertThat(IntStream.rangeClosed(1, 200).filter(id -> !partition.counts(id).filterFails()))
-        .containsExactly(1);
-
-    partition.value = "{\"id\":0}";
-    partition.publish("a");
-    partition.scan();
-    assertThat(partition.counts(2).filterFails()).isFalse();
+  private List<Long> plannedDueTimes() throws IOException {
+    return partition.planScans(true).getFirst().queues().stream()
+        .flatMap(queue -> queue.matches().stream())
+        .map(Scan.Match::dueMs)
+        .toList();
   }
 
   @Test
@@ -304,25 +300,6 @@ class PartitionScannerTest {
   }
 
   @Test
-  void longListsAndFiltersThatTestAFieldDoNotHideTheErrorsOfOthers() throws IOException {
-    partition.open(1, "value.id in " + IntStream.range(0, 100).boxed().toList(), false);
-    partition.open(2, "value.id == 1000", false);
-    for (int queue = 3; queue <= 120; queue++) {
-      String test = queue % 2 == 0 ? "has(value.id)" : "'id' in value";
-      partition.open(queue, test + " && value.id == " + queue, false);
-    }
-    partition.scan();
-    partition.value = "{}";
-
-    partition.publish("a");
-    partition.scan();
-
-    assertThat(partition.counts(1).scanOrNone().filterErrors()).isOne();
-    assertThat(partition.counts(2).scanOrNone().filterErrors()).isOne();
-    assertThat(partition.counts(3).scanOrNone().filterErrors()).isZero();
-  }
-
-  @Test
   void redrivenEventOnWhichTheFilterFailsIsCountedAndStaysADeadLetter() throws IOException {
     partition.open(1, "key == 'x'", false);
     partition.publish("x");
@@ -333,8 +310,7 @@ class PartitionScannerTest {
     partition.ack(1, AckType.REDRIVE, 0);
     partition.scan();
 
-    assertThat(partition.counts(1).scanOrNone())
-        .isEqualTo(new ScanCounts(0, 0, 0, 1, 0, false, true));
+    assertThat(partition.counts(1).scanOrNone()).isEqualTo(new ScanCounts(0, 0, 0, 1));
     assertThat(partition.counts(1).dead()).isOne();
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.StateKind;
@@ -80,14 +81,17 @@ final class ScannedPartition {
   /** How far the scanner's clock advances whenever it is read. */
   long tickNanos;
 
+  /** The source ids of the queues whose filters are strict. */
+  final Set<Long> strictQueues = new HashSet<>();
+
+  int featureLevel = FeatureLevel.LATEST;
   int readCount;
 
   private StateLimits limits;
   private long clockNanos;
   private QueueTable leader;
   private QueueTable follower;
-  private PartitionScanner scanner =
-      new PartitionScanner("t", schemas, ID, _ -> false, this::readClock);
+  private PartitionScanner scanner = newScanner();
 
   /** The key may be null, and the due time is 0 if there is none. */
   record Event(String key, long dueMs) {}
@@ -96,6 +100,12 @@ final class ScannedPartition {
     limits = StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, limitBytes);
     leader = new QueueTable(() -> limits, () -> 1);
     follower = new QueueTable(() -> limits, () -> 1);
+  }
+
+  private PartitionScanner newScanner() {
+    var filters =
+        new QueueFilters(queue -> strictQueues.contains(queue.sourceId()), () -> featureLevel);
+    return new PartitionScanner("t", schemas, ID, _ -> false, filters, this::readClock);
   }
 
   private long readClock() {
@@ -208,7 +218,7 @@ final class ScannedPartition {
     follower = leader;
     leader = new QueueTable(() -> limits, () -> 1);
     leader.load(checkpoint);
-    scanner = new PartitionScanner("t", schemas, ID, _ -> false, this::readClock);
+    scanner = newScanner();
     assertThat(StateUsages.heapBytes(leader)).isEqualTo(StateUsages.heapBytes(follower));
   }
 

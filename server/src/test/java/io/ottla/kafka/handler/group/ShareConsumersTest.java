@@ -100,7 +100,8 @@ class ShareConsumersTest {
             QueueOrder.NONE,
             false,
             Optional.of("value in [1, 3]"),
-            0);
+            0,
+            false);
     fixture
         .services
         .queues(Permissions.ALL, Action.MANAGE_QUEUE)
@@ -124,7 +125,8 @@ class ShareConsumersTest {
             QueueOrder.NONE,
             false,
             Optional.empty(),
-            1000);
+            1000,
+            false);
     fixture
         .services
         .queues(Permissions.ALL, Action.MANAGE_QUEUE)
