@@ -25,7 +25,7 @@ export interface NewEvent {
   headers?: Record<string, string>;
   header_list?: { name: string; value?: string | null; value_base64?: string }[];
   partition?: number;
-  /** Milliseconds since the Unix epoch. Default: the time of the request. */
+  /** Milliseconds since the Unix epoch. Default: the time of the request, by the client's clock if the request has event ids. */
   timestamp?: number;
   /** The delay before queues deliver the event, in milliseconds, up to 30 days. Consumers and streams receive it immediately. */
   delay_ms?: number;

@@ -1,9 +1,9 @@
 import type { Request } from './endpoint.js';
-import { copyError, OttlaError } from './errors.js';
 import { extractId, keyField } from './events.js';
+import { resend, type ResentEvents, type TimeRange } from './resend.js';
 import type { ChangedJobs, JobConditions, JobDescription, JobSelector, Position } from './resource-types.js';
 import { positionOf } from './resources.js';
-import type { CallOptions, Send, Transport } from './transport.js';
+import type { CallOptions, Transport } from './transport.js';
 
 type Skipped = { unreadable?: { topic: string; partition: number; first_offset: number; last_offset: number; count: number }[] };
 type Due = { delay_ms: number } | { due_at: Date | string };
@@ -90,13 +90,12 @@ export class Jobs {
     return this.#transport.sendOnce(request, this.#transport.call(options));
   }
 
-  /** Delivers the events that match the queue's filter, and that its earlier filters have skipped. Returns their number. */
-  async backfill(queue: string, options?: CallOptions): Promise<number> {
-    for (let total = 0; ; ) {
-      const { count, complete } = await this.#transport.retry((send) => this.#backfillPage(send, queue), this.#transport.call(options));
-      total += count;
-      if (complete) return total;
-    }
+  /**
+   * Delivers one event again, or those of a time range, if they match the queue's filter. This may repeat a finished job, and never
+   * doubles an unfinished one. A range leaves out cancelled jobs.
+   */
+  async resend(queue: string, events: Position | TimeRange, options?: ChangeOptions): Promise<ResentEvents> {
+    return resend(this.#transport, this.#transport.path(['queue', queue, 'resend']), events, options);
   }
 
   async *#pages<T>(queue: string, query: object, options?: CallOptions): AsyncGenerator<JobPage<T>, void> {
@@ -108,15 +107,6 @@ export class Jobs {
       yield page;
       cursor = page.next_cursor;
     } while (cursor);
-  }
-
-  async #backfillPage(send: Send, queue: string): Promise<{ count: number; complete: boolean }> {
-    try {
-      return await send(this.#post(queue, 'backfill', 'complete'));
-    } catch (error) {
-      // Space becomes free as the earlier pages are delivered.
-      throw error instanceof OttlaError && error.code === 'too_many_queues' ? copyError(error, { retriable: true }) : error;
-    }
   }
 
   async #change(queue: string, action: string, jobs: Selection, options: ChangeOptions = {}, due?: Due): Promise<ChangedJobs> {

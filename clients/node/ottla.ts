@@ -20,12 +20,13 @@ export type { Key, NewEvent, Receipt, StoredEvent, StreamEvent } from './events.
 export type { Handler } from './handler.js';
 export { type Job, Postpone, Rejected, RetryLater } from './job.js';
 export type { ChangeOptions, ClearedKey, Jobs } from './jobs.js';
+export type { ResentEvents, TimeRange } from './resend.js';
 export type { ConsumeOptions } from './member.js';
 export { Producer, type ProducerOptions } from './producer.js';
 export type { Page, PageOptions, ReadOptions, StreamOptions } from './reader.js';
 export type * from './resource-types.js';
 export type {
-  AttemptConditions, ResentEvents, Resources, Schedules, TimeRange, Topics, WebhookConditions, Webhooks,
+  AttemptConditions, Resources, Schedules, Topics, WebhookConditions, Webhooks,
 } from './resources.js';
 export type { TokenSupplier } from './tokens.js';
 export { type TraceContext, traceContextOf, withTraceContext } from './trace.js';

@@ -26,6 +26,7 @@ type PublishResponse = { cluster: string; events: { partition: number; offset: n
 interface PendingEvent extends Routed {
   json: string;
   hasId: boolean;
+  hasTimestamp: boolean;
   queuedAtMs: number;
   mayBeAppended: boolean;
   isCommitted: boolean;
@@ -87,13 +88,15 @@ export class Producer {
    */
   send(event: NewEvent): Promise<Receipt> {
     const traced = addTraceContext(encodeBytes(event), currentTraceContext(this.#transport.options.traceContext));
-    const json = toJson({ ...traced, id: event.id ?? undefined, partition: event.partition ?? undefined });
+    const { id, partition, timestamp } = event;
+    const json = toJson({ ...traced, id: id ?? undefined, partition: partition ?? undefined, timestamp: timestamp ?? undefined });
     const sizeBytes = new TextEncoder().encode(json).length;
     const route = routeOf(traced);
     this.#bufferedBytes += sizeBytes;
     return new Promise((resolve, reject) => {
       const progress = { number: this.#sentCount++, queuedAtMs: performance.now(), mayBeAppended: false, isCommitted: false };
-      const isFirst = this.#lanes.add({ ...progress, json, sizeBytes, route, hasId: event.id != null, resolve, reject });
+      const fields = { json, sizeBytes, hasId: id != null, hasTimestamp: timestamp != null };
+      const isFirst = this.#lanes.add({ ...progress, ...fields, route, resolve, reject });
       if (isFirst || !this.#mayLinger()) this.#sendDueBatches();
     });
   }
@@ -224,10 +227,14 @@ export class Producer {
     await this.#deliver(batch.slice(batch.length >> 1), startMs);
   }
 
+  /** By its unchanged timestamp, the server tells a retry from a publish that replaces a cancelled job. */
   #postWithIds(batch: PendingEvent[], call: Call): Promise<Failures> {
+    const timestamp = Date.now();
     for (const event of batch) {
       if (!event.hasId) event.json = withFields(event.json, { id: crypto.randomUUID() });
+      if (!event.hasTimestamp) event.json = withFields(event.json, { timestamp });
       event.hasId = true;
+      event.hasTimestamp = true;
     }
     return this.#postWithRetries(batch, call);
   }

@@ -171,8 +171,8 @@ export interface JobDescription<T = unknown> extends StoredEvent<T> {
   state: OpenEnum<JobState | 'cancelled' | 'finished'>;
   /** How a finished or cancelled job has left the queue. */
   outcome?: OpenEnum<'succeeded' | 'cancelled' | 'discarded' | 'filtered' | 'unknown'>;
-  /** The number of attempts so far. */
-  delivery: number;
+  /** The number of attempts so far. Absent if the queue has not recorded it for a finished job. */
+  delivery?: number;
   /** The current due time of a waiting job. The header `ottla-due` has the one that it was published with. */
   due_at: string | null;
   lease_expires_at: string | null;

@@ -1,12 +1,13 @@
 import { Deadline } from './deadline.js';
 import { NO_CONTENT, type Request } from './endpoint.js';
-import { copyError, OttlaError } from './errors.js';
+import { OttlaError } from './errors.js';
 import { type Key, keyField } from './events.js';
+import { resend, type ResentEvents, type TimeRange } from './resend.js';
 import type {
   DeliveryAttempt, Erasure, NewSchedule, NewWebhook, Position, Schedule, ScheduleChanges, ScheduledEvent, Topic, TopicSettings, Webhook,
   WebhookChanges,
 } from './resource-types.js';
-import { backoffMs, type CallOptions, type Send, sleep, type Transport } from './transport.js';
+import { backoffMs, type CallOptions, sleep, type Transport } from './transport.js';
 
 type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook' | 'schedule';
 
@@ -144,16 +145,6 @@ export type WebhookConditions = { search?: string; state?: Webhook['state']; top
 /** `id` is the id that an event was published with, and `limit` is the size of a page. @experimental */
 export type AttemptConditions = Partial<Position> & { outcome?: 'succeeded' | 'failed'; id?: string; limit?: number };
 
-/**
- * The event timestamps from `since` (inclusive) to `until` (exclusive). A number counts milliseconds since the Unix epoch.
- *
- * @experimental
- */
-export type TimeRange = { since: Date | string | number; until?: Date | string | number; topic?: string };
-
-/** `count` events were queued again. `pending` ones had not finished, and are sent anyway. @experimental */
-export type ResentEvents = { count: number; pending: number };
-
 /** Manages outgoing webhooks. See docs/webhooks.md. @experimental */
 export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, WebhookConditions> {
   /** Yields the logged attempts, newest first. */
@@ -167,29 +158,9 @@ export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, Web
     return this.transport.sendOnce(request, this.transport.call(options));
   }
 
-  /** Sends one event again, or those of a time range that match the webhook's filter. They keep their `webhook-id`. */
-  async resend(name: string, events: Position | TimeRange, options?: CallOptions): Promise<ResentEvents> {
-    const selection = 'offset' in events ? positionOf(events) : { ...events, limit: 1000 };
-    const total = { count: 0, pending: 0 };
-    let cursor: string | undefined;
-    do {
-      const result = await this.transport.retry((send) => this.#resendPage(send, name, selection, cursor), this.transport.call(options));
-      total.count += result.count;
-      total.pending += result.pending;
-      cursor = result.next_cursor ?? undefined;
-    } while (cursor);
-    return total;
-  }
-
-  async #resendPage(send: Send, name: string, selection: object, cursor?: string): Promise<ResentEvents & { next_cursor: string | null }> {
-    const path = this.transport.path(['webhook', name, 'resend']);
-    try {
-      return await send({ method: 'POST', path, body: { ...selection, cursor }, expects: 'count' });
-    } catch (error) {
-      // Space becomes free as the earlier pages are delivered. Starting again would repeat them.
-      const isFull = error instanceof OttlaError && error.code === 'too_many_queues';
-      throw isFull && cursor ? copyError(error, { retriable: true }) : error;
-    }
+  /** Sends one event or a time range again, like `Jobs.resend`. The events keep their `webhook-id`. */
+  async resend(name: string, events: Position | TimeRange, options?: CallOptions & { dryRun?: boolean }): Promise<ResentEvents> {
+    return resend(this.transport, this.transport.path(['webhook', name, 'resend']), events, options);
   }
 }
 

@@ -151,8 +151,8 @@ class WorkerLoop<T> {
     };
     try {
       const { lost } = await transport.retry(attempt, { deadline: shutdown.deadline });
-      // After a retry, the lease may have been ended by the first attempt.
-      if (lost.length > 0 && attempts === 1) lease.markLost();
+      // A retry lists a lease that the first attempt has ended, unless that made a dead letter.
+      if (lost.length > 0 && (attempts === 1 || type === 'reject')) lease.markLost();
     } catch (error) {
       if (!(error instanceof OttlaError)) throw error;
       if (!error.retriable && delay_ms !== undefined) {

@@ -205,13 +205,17 @@ test('the Node client in a backend', async (suite) => {
     await assert.rejects(ottla.queues.describe(name), { code: 'queue_not_found' });
   });
 
-  await it('backfills the jobs that an earlier filter skipped', async ({ ottla, name }) => {
+  await it('resends the events that an earlier filter skipped', async ({ ottla, name }) => {
     await ottla.queues.create(name, { topics: [name], filter: 'value > 9' });
     await fill(name, [0, 1, 2, 10]);
     await until(async () => (await ottla.queues.describe(name)).ready === 1);
     await ottla.queues.alter(name, { filter: 'value > 0' });
 
-    assert.deepEqual([await ottla.jobs.backfill(name), await ottla.jobs.backfill(name)], [2, 0]);
+    const skipped = { since: 0, except_filter: 'value > 9' };
+    assert.equal((await ottla.jobs.resend(name, { ...skipped, filter: 'value == 2' }, { dryRun: true })).count, 1);
+    assert.deepEqual(await ottla.jobs.resend(name, skipped), { count: 2, pending: 0, cancelled: 0, maybe_cancelled: 0 });
+    assert.equal((await ottla.jobs.resend(name, skipped)).pending, 2);
+    await assert.rejects(ottla.jobs.resend(name, { since: 0, filter: undefined }), TypeError);
   });
 
   await it('keeps the order of each key with concurrent handlers, while one key fails', async ({ ottla, name, stop }) => {
@@ -236,7 +240,8 @@ test('the Node client in a backend', async (suite) => {
     await fill(name, range(3));
     await until(async () => (await attempts()).length === 3);
 
-    assert.deepEqual(await ottla.webhooks.resend(name, { since: new Date(1000) }), { count: 3, pending: 0 });
+    const resent = await ottla.webhooks.resend(name, { since: new Date(1000) });
+    assert.deepEqual(resent, { count: 3, pending: 0, cancelled: 0, maybe_cancelled: 0 });
     await until(async () => (await attempts()).length === 6);
     assert.equal((await ottla.webhooks.resend(name, (await attempts())[0])).count, 1);
     assert.equal((await ottla.webhooks.test(name)).response, 'thanks');
@@ -253,7 +258,7 @@ test('the Node client in a backend', async (suite) => {
       response.writeHead(body.code ? 429 : 200, { 'Content-Type': body.code ? 'application/problem+json' : 'application/json' });
       response.end(JSON.stringify(body));
     });
-    assert.deepEqual(await new Ottla(url, { warn() {} }).webhooks.resend('hook', { since: 0 }), { count: 1005, pending: 0 });
+    assert.equal((await new Ottla(url, { warn() {} }).webhooks.resend('hook', { since: 0 })).count, 1005);
   });
 
   await it('filters reads, streams and consumers', async ({ ottla, name, warnings, stop }) => {

@@ -445,6 +445,21 @@ const cases = {
 
   'finished-elsewhere': (fixture) => loseLease(fixture, { acceptFirst: true }),
 
+  async 'late-reject'(fixture) {
+    fixture.intercept = async (body) => {
+      const { reject } = JSON.parse(body);
+      if (!reject) return;
+      fixture.intercept = () => {};
+      const { lease } = await fixture.queue('/take', { release: reject, wait_ms: 10_000 });
+      await fixture.queue('/ack', { accept: lease });
+      throw new Error('The first acknowledgement does not arrive.');
+    };
+    const worker = await fixture.startWorker(['reject']);
+
+    await until(() => /Lease lost.*offset=0/.test(worker.log));
+    await fixture.awaitCounts({ accepted: 1, dead: 0 });
+  },
+
   outage: (fixture) => finishInOutage(fixture, 'wait'),
 
   'outage-on-last-attempt': (fixture) => finishInOutage(fixture, 'wait', { max_deliveries: 1 }),

@@ -97,6 +97,18 @@ describe('retries', () => {
     assert.deepEqual(requests.map(({ headers }) => headers['accept-encoding']), ['gzip', 'gzip']);
   });
 
+  it('repeat the timestamp of each event with an id, so that they replace no cancelled job', async (t) => {
+    const { ottla, requests } = await startStub(t, (request, index) => (index === 0 ? gatewayError(502) : stored(request)));
+    const producer = ottla.producer('t');
+    const events = [{ id: 'a', timestamp: null }, { id: 'b', timestamp: 5 }, {}].map((event) => ({ ...event, partition: 0 }));
+
+    await Promise.all(events.map((event) => producer.send(event)));
+
+    const [first, retry] = requests.map(({ body }) => body.events.map((event) => event.timestamp));
+    assert.ok(first[0] > 5);
+    assert.deepEqual([first, retry], Array(2).fill([first[0], 5, first[0]]));
+  });
+
   it('each change of the cause is logged once', async (t) => {
     const replies = [gatewayError(), gatewayError(), gatewayError(521)];
     const { ottla, warnings } = await startStub(t, (request) => replies.shift() ?? stored(request));
@@ -173,7 +185,7 @@ const calls = {
   discard: (ottla, options) => ottla.jobs.discard('q', { all: true }, options),
   countByError: (ottla, options) => ottla.jobs.countByError('q', { all: true }, options),
   clearKey: (ottla, options) => ottla.jobs.clearKey('q', 'k', options),
-  backfill: (ottla, options) => ottla.jobs.backfill('q', options),
+  resendJobs: (ottla, options) => ottla.jobs.resend('q', { since: 0 }, options),
   request: (ottla, options) => ottla.request('GET', '/topic', undefined, options),
 };
 

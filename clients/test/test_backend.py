@@ -242,13 +242,19 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
 
         self.assertEqual([altered.exception.code, deleted.exception.code], ["data_loss_not_allowed"] * 2)
 
-    async def test_backfills_the_jobs_that_an_earlier_filter_skipped(self):
+    async def test_resends_the_events_that_an_earlier_filter_skipped(self):
         await self.ottla.queues.create(self.name, [self.name], filter="value > 9")
         await self.fill([0, 1, 2, 10])
         await until(lambda: server.client.queues.describe(self.name)["ready"] == 1)
         await self.ottla.queues.alter(self.name, filter="value > 0")
 
-        self.assertEqual([await self.ottla.jobs.backfill(self.name) for _ in range(2)], [2, 0])
+        jobs, since = self.ottla.jobs, datetime(2000, 1, 1, tzinfo=UTC)
+        counted = await jobs.resend_range(self.name, since, filter="value == 2", except_filter="value > 9", dry_run=True)
+        resent = await jobs.resend_range(self.name, since, except_filter="value > 9")
+
+        self.assertEqual(counted["count"], 1)
+        self.assertEqual(resent, {"count": 2, "pending": 0, "cancelled": 0, "maybe_cancelled": 0})
+        self.assertEqual((await jobs.resend(self.name, {"topic": self.name, "partition": 0, "offset": 1}))["pending"], 1)
 
     async def test_clears_a_key_and_redrives_it(self):
         await self.ottla.queues.create(self.name, [self.name], order="key")
@@ -273,8 +279,9 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         [attempt] = [attempt async for attempt in webhooks.attempts(self.name, event="last", outcome="succeeded")]
         self.assertEqual((await webhooks.test(self.name))["status"], 204)
         await webhooks.alter(self.name, paused=True)
-        self.assertEqual(await webhooks.resend(self.name, attempt), {"count": 1, "pending": 0})
-        self.assertEqual(await webhooks.resend_range(self.name, datetime(2000, 1, 1, tzinfo=UTC)), {"count": 60, "pending": 1})
+        self.assertEqual(await webhooks.resend(self.name, attempt), {"count": 1, "pending": 0, "cancelled": 0, "maybe_cancelled": 0})
+        resent = await webhooks.resend_range(self.name, datetime(2000, 1, 1, tzinfo=UTC))
+        self.assertEqual(resent, {"count": 60, "pending": 1, "cancelled": 0, "maybe_cancelled": 0})
 
     async def test_filters_reads_and_streams(self):
         await self.fill([{"n": "five"}, {"n": 5}, {"n": 1}, {"n": 6}])

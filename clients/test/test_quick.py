@@ -207,10 +207,16 @@ class RetryTest(StubTest):
         Ottla(f"{self.server.url},{other.url}", timeout=50).publish("t", 1)
         self.assertEqual(other.values, [1])
 
+    def test_repeats_the_timestamp_of_an_event_with_an_id_so_that_it_replaces_no_cancelled_job(self):
+        self.server.reply_with(Reply(502))
+        self.ottla.publish("t", 1, id="a")
+        first, retry = (request.body["events"][0]["timestamp"] for request in self.server.requests)
+        self.assertEqual(first, retry)
+
     def test_continues_a_resend_when_the_queue_has_space_again(self):
         first, last = {"count": 1000, "pending": 0, "next_cursor": "a-1000"}, {"count": 5, "pending": 0, "next_cursor": None}
         self.server.reply_with(first, problem(429, "too_many_queues"), last)
-        self.assertEqual(self.ottla.webhooks.resend_range("hook", datetime.now(UTC)), {"count": 1005, "pending": 0})
+        self.assertEqual(self.ottla.webhooks.resend_range("hook", datetime.now(UTC))["count"], 1005)
 
     def test_sends_its_name_and_version(self):
         self.ottla.publish("t", 1)

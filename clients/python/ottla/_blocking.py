@@ -150,5 +150,6 @@ class Jobs:
     redrive = _blocking(AsyncJobs.redrive)
     discard = _blocking(AsyncJobs.discard)
     clear_key = _blocking(AsyncJobs.clear_key)
-    backfill = _blocking(AsyncJobs.backfill)
+    resend = _blocking(AsyncJobs.resend)
+    resend_range = _blocking(AsyncJobs.resend_range)
     list = _blocking_iterator(AsyncJobs.list)

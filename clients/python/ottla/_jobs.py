@@ -6,11 +6,12 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, cast
 
-from ._events import Event, Receipt, encode, iso_time, key_field, milliseconds, parse_event, selector_fields
+from ._events import Event, Receipt, encode, iso_time, key_field, milliseconds, parse_event, position_of, selector_fields
 from ._json import parse_events
 from ._log import warn
+from ._resend import range_fields, resend
 from ._transport import Request, Transport, has
-from .models import ChangedJobs, ClearedKey, HistoryEntry, JobConditions, JobState, Position
+from .models import ChangedJobs, ClearedKey, HistoryEntry, JobConditions, JobState, Position, ResentEvents
 
 _Selector = str | Event | Receipt | Position | JobConditions
 _Selection = _Selector | Sequence[Event | Receipt | Position]
@@ -23,8 +24,8 @@ class JobDescription(Event):
     state: JobState | Literal["cancelled", "finished"] | str
     #: How a finished or cancelled job has left the queue.
     outcome: Literal["succeeded", "cancelled", "discarded", "filtered", "unknown"] | str | None
-    #: The number of attempts so far.
-    delivery: int
+    #: The number of attempts so far. None if the queue has not recorded it for a finished job.
+    delivery: int | None
     #: The current due time of a waiting job. The header `ottla-due` has the original due time.
     due_at: datetime | None
     lease_expires_at: datetime | None
@@ -97,16 +98,33 @@ class AsyncJobs:
         request = Request("POST", self._transport.path("queue", queue, "clear-key"), has("dead"), fields)
         return cast(ClearedKey, await self._transport.call_once(request))
 
-    async def backfill(self, queue: str) -> int:
-        """Delivers the events that match the queue's filter, and that its earlier filters have skipped. Returns their number."""
-        # Retried at the limit, because delivery of the previous pages frees memory.
-        request = Request("POST", self._transport.path("queue", queue, "backfill"), has("count"), retried_code="too_many_queues")
-        total = 0
-        while True:
-            result = await self._transport.call(request)
-            total += result["count"]
-            if result["complete"]:
-                return total
+    async def resend(self, queue: str, event: Event | Receipt | Position, *, dry_run: bool = False) -> ResentEvents:
+        """Delivers one event again, even if its job was cancelled. It must match the queue's filter."""
+        return await resend(self._transport, self._transport.path("queue", queue, "resend"), position_of(event), dry_run=dry_run)
+
+    async def resend_range(
+        self,
+        queue: str,
+        since: datetime,
+        until: datetime | None = None,
+        *,
+        topic: str | None = None,
+        filter: str | None = None,
+        except_filter: str | None = None,
+        force: bool = False,
+        dry_run: bool = False,
+    ) -> ResentEvents:
+        """Delivers the matching events again whose timestamps are from `since` (inclusive) to `until` (exclusive).
+
+        This may repeat a finished job, never doubles an unfinished one, and leaves out cancelled ones.
+
+        Args:
+            filter: Selects only the events that also match this filter.
+            except_filter: Selects only the events that this earlier filter of the queue has skipped.
+            force: Includes the events that would be counted as `maybe_cancelled`.
+        """
+        fields = range_fields(since, until, topic=topic, filter=filter, except_filter=except_filter, force=force)
+        return await resend(self._transport, self._transport.path("queue", queue, "resend"), fields, dry_run=dry_run)
 
     async def _pages(self, queue: str, fields: Mapping[str, object]) -> AsyncIterator[Any]:
         query = {name: "true" if value is True else value for name, value in fields.items()}
@@ -167,7 +185,7 @@ def _parse_job(fields: Any) -> JobDescription:
         **vars(parse_event(fields)),
         state=fields["state"],
         outcome=fields.get("outcome"),
-        delivery=fields["delivery"],
+        delivery=fields.get("delivery"),
         due_at=_parse_time(fields.get("due_at")),
         lease_expires_at=_parse_time(fields.get("lease_expires_at")),
         last_error=fields.get("last_error"),

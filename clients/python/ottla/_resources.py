@@ -10,7 +10,8 @@ from typing import Any, ClassVar, Generic, Literal, TypeVar, Unpack, cast
 
 from . import models
 from ._errors import OttlaError
-from ._events import Event, encode, iso_time, key_field, position_of, selector_fields
+from ._events import Event, encode, key_field, position_of, selector_fields
+from ._resend import range_fields, resend
 from ._transport import Request, Transport, has, is_empty
 
 _D = TypeVar("_D")
@@ -207,29 +208,27 @@ class AsyncWebhooks(AsyncResources[models.Webhook]):
         """Sends a test message, without retries. Returns the attempt even if the endpoint fails."""
         return cast(models.DeliveryAttempt, await self._transport.call_once(Request("POST", self._path(name, "test"), has("succeeded"))))
 
-    async def resend(self, name: str, event: Event | models.Position | models.DeliveryAttempt) -> models.ResentEvents:
+    async def resend(
+        self, name: str, event: Event | models.Position | models.DeliveryAttempt, *, dry_run: bool = False
+    ) -> models.ResentEvents:
         """Sends one event again, with the same `webhook-id`."""
-        return await self._resend(name, position_of(event))
+        return await resend(self._transport, self._path(name, "resend"), position_of(event), dry_run=dry_run)
 
     async def resend_range(
-        self, name: str, since: datetime, until: datetime | None = None, *, topic: str | None = None
+        self,
+        name: str,
+        since: datetime,
+        until: datetime | None = None,
+        *,
+        topic: str | None = None,
+        filter: str | None = None,
+        except_filter: str | None = None,
+        force: bool = False,
+        dry_run: bool = False,
     ) -> models.ResentEvents:
-        """Sends the matching events again whose timestamps are from `since` (inclusive) to `until` (exclusive)."""
-        times = encode("since", iso_time(since)) | encode("until", iso_time(until))
-        return await self._resend(name, times | encode("topic", topic) | {"limit": 1000})
-
-    async def _resend(self, name: str, selection: dict[str, object]) -> models.ResentEvents:
-        total = models.ResentEvents(count=0, pending=0)
-        cursor = None
-        while True:
-            body = selection | encode("cursor", cursor)
-            # Space becomes free as the earlier pages are delivered. Starting again would repeat them.
-            retried_code = "too_many_queues" if cursor else None
-            result = await self._transport.call(Request("POST", self._path(name, "resend"), has("count"), body, retried_code=retried_code))
-            total["count"] += result["count"]
-            total["pending"] += result["pending"]
-            if not (cursor := result.get("next_cursor")):
-                return total
+        """Sends the events of a time range again. See `AsyncJobs.resend_range`."""
+        fields = range_fields(since, until, topic=topic, filter=filter, except_filter=except_filter, force=force)
+        return await resend(self._transport, self._path(name, "resend"), fields, dry_run=dry_run)
 
 
 class AsyncIncomingWebhooks(AsyncResources[models.IncomingWebhook]):

@@ -22,6 +22,7 @@ class PendingEvent:
         self.size_bytes = len(self.json)  # Excludes a generated id.
         self.route = _route_of(event, id)
         self.has_id = id is not None
+        self.has_timestamp = False
         self.chosen_partition: int | None = None
         self.may_be_appended = False
         self.result: Receipt | Exception | None = None
@@ -122,7 +123,12 @@ class Sender:
     async def _post_with_ids(
         self, batch: Sequence[PendingEvent], call: Call, on_retry: Callable[[], object]
     ) -> dict[PendingEvent, OttlaError]:
+        """By its unchanged timestamp, the server tells a retry from a publish that replaces a cancelled job."""
+        timestamp_ms = time.time_ns() // 1_000_000
         for event in batch:
+            if not event.has_timestamp:
+                event.json = with_fields(event.json, {"timestamp": timestamp_ms})
+                event.has_timestamp = True
             if not event.has_id:
                 event.json = with_fields(event.json, {"id": str(uuid.uuid4())})
                 event.has_id = True

@@ -235,6 +235,6 @@ class _WorkerLoop:
             else:
                 warn("Acknowledgement failed, the event may be redelivered: %s: %s", lease.label, error)
             return
-        # After a retry, the lease may have been ended by the first attempt.
-        if response["lost"] and not call.failures:
+        # A retry lists a lease that the first attempt has ended, unless that made a dead letter.
+        if response["lost"] and (not call.failures or ack_type == "reject"):
             lease.mark_lost()

@@ -309,10 +309,14 @@ class Webhook(Queue):
 class ResentEvents(TypedDict):
     """Stability: experimental."""
 
-    #: The number of events that were queued again.
+    #: The number of events that were queued again, or would be in a dry run.
     count: int
-    #: The number of events that had not finished, and are sent anyway.
+    #: The number of events that had not finished, and are delivered anyway.
     pending: int
+    #: The number of events that were left out, because their jobs were cancelled.
+    cancelled: int
+    #: The number of events that were left out, because the queue no longer knows whether they were cancelled.
+    maybe_cancelled: int
 
 
 class IncomingWebhookSettings(TypedDict, total=False):

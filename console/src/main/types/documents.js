@@ -218,9 +218,6 @@ var QueueCounts;
  */
 var QueueDocument;
 
-/** @typedef {{count: number, complete: boolean}} */
-var BackfillDocument;
-
 /** @typedef {{until: string, interval_ms: number, accepted: !Array<?number>, failed: !Array<?number>}} */
 var ThroughputDocument;
 

@@ -192,6 +192,8 @@ class JobsAndWebhooksIT {
       pipe("ada:1\nbob:2\n", "produce hooked -k : --id h");
       awaitOutput("webhook attempts hook --id h", "thanks");
 
+      assertThat(run("webhook resend hook --since 0 --dry-run --json")).contains("\"count\":1");
+      assertThat(run("queue resend hook --since 0 --filter false --json")).contains("\"count\":0");
       assertThat(run("webhook resend hook --since 0 --json")).contains("\"count\":1");
       awaitOutput("webhook describe hook --json", "\"accepted\":2");
       assertThat(run("webhook resend hook --partition 0 --offset 0 --json"))

@@ -77,15 +77,19 @@ class QueueCommandsTest {
   }
 
   @Test
-  void backfillContinuesUntilItIsCompleteAlsoWhileTheQueueIsFull() {
-    String request = "POST /queue/q/backfill?cluster=c1";
-    shell.server.stub(request, 200, "{\"count\":1000,\"complete\":false}");
+  void resendContinuesWhileTheQueueIsFullAndAddsUpWhatItLeftOut() {
+    String request = "POST /queue/q/resend?cluster=c1";
+    shell.server.stub(
+        request, 200, "{\"count\":999,\"pending\":0,\"cancelled\":1,\"next_cursor\":\"a\"}");
     shell.server.stub(
         request, 429, "{\"code\":\"too_many_queues\",\"retriable\":false,\"detail\":\"full\"}");
-    shell.server.stub(request, 200, "{\"count\":2,\"complete\":true}");
+    shell.server.stub(request, 200, "{\"count\":2,\"pending\":3,\"maybe_cancelled\":4}");
 
-    assertThat(shell.run("queue", "backfill", "q", "--cluster=c1"))
-        .isEqualTo(new Result(0, "", "skipped events queued: 1002\n"));
+    String summary =
+        "events queued again: 1001, already pending: 3, left out as cancelled: 1, left out as"
+            + " possibly cancelled (see --force): 4\n";
+    assertThat(shell.run("queue", "resend", "q", "--since=0", "--cluster=c1"))
+        .isEqualTo(new Result(0, "", summary));
   }
 
   @ParameterizedTest
@@ -105,6 +109,8 @@ class QueueCommandsTest {
         "webhook alter w -H a",
         "webhook alter w -H a=1 -H a=2",
         "webhook alter w -H a=b --no-headers",
+        "queue resend q --filter true",
+        "queue resend q --partition 0 --offset 0 --except-filter true",
         "webhook resend w",
         "webhook resend w --since 0 --partition 0",
         "webhook resend w --until 1 --partition 0 --offset 0",

@@ -1,14 +1,15 @@
 /** The attempt log of a webhook, and resending events. */
 
-import { get, MAX_LIMIT, pathOf, sendJson } from './api.js';
+import { get, pathOf } from './api.js';
 import { useCommands } from './commands.js';
 import { eventRef, fetchEvent, isTombstone, jobRef, Value } from './event.js';
-import { number, parseTime, pluralize, time, timeToSecond, timeZoneHint } from './format.js';
+import { number, time, timeToSecond } from './format.js';
 import { JobLink, jobName } from './job.js';
 import { NO_POLLING, useLive } from './live.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { canManageQueue } from './permissions.js';
 import { h, useState } from './preact.js';
+import { resend, resendRangeCommand } from './resend.js';
 import { updateQuery, useRoute } from './route.js';
 import { Badge, Dialog, Loaded, PropertyList } from './ui.js';
 
@@ -17,8 +18,6 @@ const OUTCOMES = [
   ['succeeded', 'Succeeded'],
   ['failed', 'Failed'],
 ];
-
-const resend = (webhook, fields) => sendJson('POST', pathOf('webhook', webhook.name, 'resend'), { cluster: webhook.cluster, ...fields });
 
 function resendButton(commands, webhook, attempt) {
   const { topic, partition, offset } = attempt;
@@ -33,37 +32,6 @@ function resendButton(commands, webhook, attempt) {
     perform,
   };
   return !attempt.test && canManageQueue(webhook) && commands.button('Resend', command);
-}
-
-function resendRangeCommand(webhook) {
-  const timeField = (name, label, input) => ({
-    name,
-    label,
-    isHalfWidth: true,
-    parse: parseTime,
-    input: { type: 'datetime-local', ...input },
-  });
-  // After an error, submitting the same range continues it, so that its first events are not sent a third time.
-  const progressByRange = new Map();
-  const perform = async (range) => {
-    const progress = progressByRange.get(JSON.stringify(range)) ?? { count: 0, pending: 0, next: undefined };
-    progressByRange.set(JSON.stringify(range), progress);
-    do {
-      const { count, pending, next_cursor } = await resend(webhook, { ...range, limit: MAX_LIMIT, cursor: progress.next });
-      Object.assign(progress, { count: progress.count + count, pending: progress.pending + pending, next: next_cursor });
-    } while (progress.next);
-    return `${pluralize(progress.count, 'event')} will be sent again${progress.pending > 0 ? `, in addition to ${number(progress.pending)} already waiting` : ''}.`;
-  };
-  return {
-    title: 'Resend a time range',
-    text: 'The stored events in this range that match the filter are sent again, even if they were delivered. They keep their webhook-id.',
-    submitLabel: 'Resend events',
-    fields: [
-      timeField('since', 'Since', { required: true, hint: timeZoneHint() }),
-      timeField('until', 'Until', { hint: 'Optional and exclusive.' }),
-    ],
-    perform,
-  };
 }
 
 function Result({ attempt }) {

@@ -7,6 +7,7 @@ import { number, parseTime, pluralize, timeToSecond, timeZoneHint } from './form
 import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
 import { h } from './preact.js';
+import { resend } from './resend.js';
 import { link, updateQuery } from './route.js';
 import { Badge, Dialog, Loaded, Notice, PropertyList } from './ui.js';
 
@@ -63,10 +64,23 @@ export function UnreadableJobs({ ranges }) {
 
 /** Returns the buttons for the commands that the job's state and the user's permissions allow. */
 export function jobButtons(commands, queue, job) {
-  if (!canManageQueue(queue) || ['in_flight', 'cancelled', 'finished'].includes(job.state)) {
+  if (!canManageQueue(queue) || job.state === 'in_flight') {
     return [];
   }
+  if (job.outcome) {
+    return [runAgainButton(commands, queue, job)];
+  }
   return job.state === 'dead' ? deadLetterButtons(commands, queue, job) : waitingJobButtons(commands, queue, job);
+}
+
+function runAgainButton(commands, queue, job) {
+  const { topic, partition, offset } = job;
+  return commands.button('Run again', {
+    title: `Run ${jobName(job)} again`,
+    text: 'This event will be delivered again, but not before the due time with which it was published.',
+    submitLabel: 'Resend the event',
+    perform: () => resend(queue, { topic, partition, offset }).then(() => `${jobName(job)} is in the queue again.`),
+  });
 }
 
 function deadLetterButtons(commands, queue, job) {

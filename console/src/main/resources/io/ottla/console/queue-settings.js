@@ -8,6 +8,7 @@ import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue, canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { backlogOf } from './queue-health.js';
+import { resendRangeCommand } from './resend.js';
 import { link, navigate } from './route.js';
 import { PropertyCard, Section } from './ui.js';
 
@@ -190,36 +191,18 @@ function deliveryProperties(queue) {
   ];
 }
 
-function backfillCommand(queue) {
-  return {
-    title: 'Deliver skipped events',
-    text: 'Events that match the current filter are delivered if an earlier filter skipped them.',
-    submitLabel: 'Deliver now',
-    perform: async () => {
-      let total = 0;
-      for (;;) {
-        const { count, complete } = await sendJson('POST', pathOf('queue', queue.name, 'backfill'), { cluster: queue.cluster });
-        total += count;
-        if (complete) {
-          return `Queued ${pluralize(total, 'skipped event')}.`;
-        }
-      }
-    },
-  };
-}
-
-function BackfillSection({ queue, onChange }) {
+function ResendSection({ queue, onChange }) {
   const commands = useCommands(onChange);
-  const summary = h('span', { class: 'muted' }, 'After correcting the filter, deliver the events that it skipped.');
+  const summary = h('span', { class: 'muted' }, 'Deliver finished events again, or those that an earlier filter skipped.');
   return h(
     Section,
-    { title: 'Backfill' },
+    { title: 'Resend' },
     commands.output,
-    h('div', { class: 'card title' }, summary, commands.button('Deliver skipped events', backfillCommand(queue))),
+    h('div', { class: 'card title' }, summary, commands.button('Resend a time range', resendRangeCommand(queue))),
   );
 }
 
-/** The delivery settings and total counts of a queue or webhook, and its backfill and delete buttons. */
+/** The delivery settings and total counts of a queue or webhook, and its resend and delete buttons. */
 export function QueueSettings({ queue, onChange }) {
   const { cluster, name } = queue;
   const noun = resourceOf(queue);
@@ -244,7 +227,7 @@ export function QueueSettings({ queue, onChange }) {
         totals.map(([label, count]) => [label, number(count)]),
       ),
     ),
-    canManageQueue(queue) && queue.filter && h(BackfillSection, { queue, onChange }),
+    canManageQueue(queue) && h(ResendSection, { queue, onChange }),
     canManageQueue(queue) &&
       h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary: loss, onDeleted: () => navigate([`${noun}s`]) }),
   ];

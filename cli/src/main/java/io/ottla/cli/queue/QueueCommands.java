@@ -8,8 +8,10 @@ import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClearedKey;
+import io.ottla.client.admin.Jobs;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QueueDescription;
+import io.ottla.client.admin.ResentEvents;
 import io.ottla.client.admin.Settings;
 import java.util.Base64;
 import java.util.List;
@@ -31,7 +33,7 @@ import picocli.CommandLine.Parameters;
       QueueCommands.QueueAlter.class,
       QueueCommands.QueueDelete.class,
       QueueCommands.QueueClearKey.class,
-      QueueCommands.QueueBackfill.class
+      QueueCommands.QueueResend.class
     })
 public final class QueueCommands {
   private QueueCommands() {}
@@ -205,15 +207,20 @@ public final class QueueCommands {
   }
 
   @Command(
-      name = "backfill",
+      name = "resend",
       description = {
-        "Delivers the matching events that earlier filters skipped.",
+        "Delivers one event, or the events of a time range, again.",
         "Stability: experimental."
       })
-  static final class QueueBackfill extends QueueSubcommand {
+  static final class QueueResend extends QueueSubcommand {
+    @Mixin private ResendOptions options;
+
     @Override
     protected void run(OttlaAdmin admin) {
-      report("skipped events queued: " + admin.jobs(cluster.name()).backfill(name));
+      Jobs jobs = admin.jobs(cluster.name());
+      ResentEvents result =
+          (options.isDryRun ? jobs.dryRun() : jobs).resend(name, options.selector());
+      report(options.summaryOf(result), result.json());
     }
   }
 }

@@ -6,14 +6,12 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.ForceOption;
-import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.DeliveryAttempt;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.ResentEvents;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.admin.WebhookDescription;
 import io.ottla.client.admin.Webhooks;
-import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -245,44 +243,15 @@ public final class WebhookCommands {
         "Stability: stable."
       })
   static final class WebhookResend extends WebhookSubcommand {
-    @Mixin private PositionOptions position;
-
-    @Option(
-        names = "--since",
-        paramLabel = "TIME",
-        converter = TimestampConverter.class,
-        description = "Earliest event timestamp: 2026-01-31T12:00Z, or epoch milliseconds.")
-    private @Nullable Long sinceMs;
-
-    @Option(
-        names = "--until",
-        paramLabel = "TIME",
-        converter = TimestampConverter.class,
-        description = "End of the time range, exclusive. Default: none.")
-    private @Nullable Long untilMs;
+    @Mixin private ResendOptions options;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      ResentEvents result = resend(admin.webhooks(cluster.name()));
-      report(
-          "events queued again: %s, already pending: %s"
-              .formatted(result.count(), result.pending()),
-          result.json());
-    }
-
-    private ResentEvents resend(Webhooks webhooks) {
-      if (position.partition != null
-          && position.offset != null
-          && sinceMs == null
-          && untilMs == null) {
-        return webhooks.resend(name, position.topic, position.partition, position.offset);
-      }
-      if (sinceMs != null && position.partition == null && position.offset == null) {
-        Instant until = untilMs == null ? null : Instant.ofEpochMilli(untilMs);
-        return webhooks.resend(name, position.topic, Instant.ofEpochMilli(sinceMs), until);
-      }
-      throw CommandFailure.usage(
-          "specify either --partition and --offset, or --since and optionally --until");
+      ResentEvents result =
+          options.isDryRun
+              ? admin.jobs(cluster.name()).dryRun().resend(name, options.selector())
+              : admin.webhooks(cluster.name()).resend(name, options.selector());
+      report(options.summaryOf(result), result.json());
     }
   }
 }

@@ -103,6 +103,9 @@ class QueuePageIT {
     console.click("Close");
     console.search("Job id", "recalled");
     assertThat(console.property("Outcome")).hasText("Cancelled");
+    console.click("Run again");
+    console.click("Resend the event");
+    assertThat(console.text("is in the queue again.")).isVisible();
   }
 
   @Test
@@ -177,6 +180,27 @@ class QueuePageIT {
     console.click("Proceed and lose the jobs");
 
     assertThat(console.text("The settings were saved.")).isVisible();
+  }
+
+  @Test
+  void eventsThatAMisspelledFilterSkippedAreResent() throws Exception {
+    console.createTopic("purchases");
+    console.post("/queue", "{'name':'big','topics':['purchases'],'filter':'value.totl > 5'}", 201);
+    console.post("/events?topic=purchases", "{'value':{'total':9}}", 201);
+    console.post("/queue/big/take", "{}", 200);
+    console.open("queue/c1/big/settings");
+    console.click("Edit");
+    console.field("Filter").fill("value.total > 5");
+    console.click("Save");
+    assertThat(console.text("The settings were saved.")).isVisible();
+
+    console.click("Resend a time range");
+    console.field("Since").fill("2020-01-01T00:00");
+    console.field("Skipped by").fill("value.totl > 5");
+    console.click("Resend events");
+
+    assertThat(console.text("1 event will be sent again.")).isVisible();
+    assertThat(console.stat("Backlog")).hasText("1");
   }
 
   @Test

@@ -32,6 +32,7 @@ import io.ottla.http.handler.queue.JobRoutes;
 import io.ottla.http.handler.queue.QueueEventRoutes;
 import io.ottla.http.handler.queue.QueueKeyRoutes;
 import io.ottla.http.handler.queue.QueueRoutes;
+import io.ottla.http.handler.queue.ResendRoutes;
 import io.ottla.http.handler.registry.RegistryRoutes;
 import io.ottla.http.handler.schedule.ScheduleRoutes;
 import io.ottla.http.handler.webhook.WebhookRoutes;
@@ -104,6 +105,7 @@ final class Routes {
     routes.addAll(new QueueEventRoutes(services).routes());
     routes.addAll(new QueueKeyRoutes(services).routes());
     routes.addAll(new JobRoutes(services).routes());
+    routes.addAll(new ResendRoutes(services).routes());
     routes.addAll(new WebhookRoutes(services).routes());
     routes.addAll(new IncomingWebhookRoutes(services).routes());
     routes.addAll(new ScheduleRoutes(services).routes());

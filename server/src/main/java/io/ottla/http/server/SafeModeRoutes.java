@@ -26,7 +26,7 @@ final class SafeModeRoutes {
           "POST /queue/{name}/cancel",
           "POST /queue/{name}/reschedule",
           "POST /queue/{name}/clear-key",
-          "POST /queue/{name}/backfill",
+          "POST /queue/{name}/resend",
           "POST /webhook/{name}/resend",
           "POST /webhook/{name}/test",
           "POST /schedule/{name}/run",

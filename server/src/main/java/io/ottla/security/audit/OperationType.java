@@ -46,7 +46,7 @@ public enum OperationType {
   QUEUE_ALTER("queue.alter"),
   QUEUE_DELETE("queue.delete"),
   QUEUE_RESET("queue.reset"),
-  QUEUE_BACKFILL("queue.backfill"),
+  QUEUE_RESEND("queue.resend"),
   QUEUE_CLEAR_KEY("queue.clear_key"),
   DEAD_LETTER_REDRIVE("dead_letter.redrive"),
   DEAD_LETTER_DISCARD("dead_letter.discard"),

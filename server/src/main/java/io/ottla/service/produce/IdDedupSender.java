@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.cluster.serving.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
@@ -52,6 +53,7 @@ final class IdDedupSender {
   private final TopicRef topicRef;
   private final ProduceMetrics metrics;
   private final long nowMs;
+  private final boolean replacesCancelledJobs;
   private final AppendErrors errors;
   private final EventChecksum checksum = new EventChecksum();
 
@@ -110,8 +112,11 @@ final class IdDedupSender {
    * Creates a sender with no events.
    *
    * @param nowMs the timestamp for events that have none
+   * @param replacesCancelledJobs see {@link ProduceEvents.ProduceRequest}
    */
-  IdDedupSender(TopicRef topicRef, ProduceMetrics metrics, long nowMs) {
+  IdDedupSender(
+      TopicRef topicRef, ProduceMetrics metrics, long nowMs, boolean replacesCancelledJobs) {
+    this.replacesCancelledJobs = replacesCancelledJobs;
     this.topicRef = topicRef;
     this.metrics = metrics;
     this.nowMs = nowMs;
@@ -208,26 +213,47 @@ final class IdDedupSender {
   }
 
   private void resolveDuplicate(PendingEvent pending, int partition, IdWindow.IdEntry original) {
-    if (original.jobLoss() != IdWindow.JobLoss.NONE) {
+    boolean staysCancelled =
+        original.jobLoss() == IdWindow.JobLoss.CANCELLED && !replacesCancelledJobs;
+    if (original.jobLoss() != IdWindow.JobLoss.NONE && !staysCancelled) {
       String id = Objects.requireNonNull(pending.event.id());
-      boolean isRetry = original.timestampMs() == pending.fingerprint.timestampMs();
+      boolean isRetry = pending.fingerprint.isRetryOf(original);
       pending.partition.failure =
           new Failed(pending.partition.number, errors.jobLost(id, original.jobLoss(), isRetry));
       return;
     }
     failIfIdReused(pending, original.checksum());
     if (pending.fingerprint.checksum() == original.checksum()) {
-      pending.result = new Committed(partition, original.offset(), original.timestampMs(), true);
+      long timestampMs = Fingerprint.unmarked(original.timestampMs());
+      pending.result = new Committed(partition, original.offset(), timestampMs, true);
     }
   }
 
   private Fingerprint fingerprint(Event event) {
-    long timestampMs = event.timestampMs() == Event.NO_TIMESTAMP ? nowMs : event.timestampMs();
     if (event.id() == null) {
-      return new Fingerprint(Fingerprint.NO_ID, 0, timestampMs);
+      return new Fingerprint(Fingerprint.NO_ID, 0, timestampOf(event));
     }
     byte[] id = event.id().getBytes(StandardCharsets.UTF_8);
-    return new Fingerprint(Fingerprint.hashOf(id), checksum.checksumWithId(id, event), timestampMs);
+    return new Fingerprint(
+        Fingerprint.hashOf(id), checksum.checksumWithId(id, event), markedTimestampOf(event));
+  }
+
+  private long timestampOf(Event event) {
+    return event.timestampMs() == Event.NO_TIMESTAMP ? nowMs : event.timestampMs();
+  }
+
+  /** Marks the timestamp if it would not identify a retry, because the server assigns it. */
+  private long markedTimestampOf(Event event) {
+    long timestampMs = timestampOf(event);
+    if (topicRef.cluster().featureLevel() < FeatureLevel.V2_0) {
+      return timestampMs;
+    }
+    if (!replacesCancelledJobs) {
+      return Fingerprint.marked(timestampMs, /* mark= */ 0);
+    }
+    boolean isOverwritten =
+        event.timestampMs() != Event.NO_TIMESTAMP && topicRef.topic().config().usesLogAppendTime();
+    return isOverwritten ? Fingerprint.marked(timestampMs, /* mark= */ timestampMs) : timestampMs;
   }
 
   private void failIfIdReused(PendingEvent pending, long originalChecksum) {
@@ -308,7 +334,7 @@ final class IdDedupSender {
     for (int i = 0; i < partition.unsent.size(); i++) {
       PendingEvent pending = partition.unsent.get(i);
       if (batch != null) {
-        long timestampMs = batch.effectiveTimestamp(pending.fingerprint.timestampMs());
+        long timestampMs = batch.effectiveTimestamp(timestampOf(pending.event));
         pending.result = new Committed(partition.number, batch.baseOffset() + i, timestampMs);
       } else if (dedupResult.duplicates().containsKey(i)) {
         resolveDuplicate(pending, partition.number, dedupResult.duplicates().get(i));

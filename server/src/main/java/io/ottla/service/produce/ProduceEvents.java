@@ -173,7 +173,8 @@ public final class ProduceEvents {
 
   private ProduceResult appendWithIds(
       TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
-    IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
+    IdDedupSender sender =
+        new IdDedupSender(topicRef, metrics, clock.millis(), request.replacesCancelledJobs());
     for (Event event : request.events()) {
       sender.add(event, partitioner.partition(topicRef.topic(), event, Optional.empty(), 0));
     }
@@ -326,6 +327,8 @@ public final class ProduceEvents {
    * @param producer makes retries idempotent; if empty, a retry duplicates all events that have no
    *     id
    * @param memory the reservation to which encoded values are added
+   * @param replacesCancelledJobs false if the sender repeats an id only as a retry, which it cannot
+   *     show by an unchanged timestamp
    */
   public record ProduceRequest(
       Optional<String> cluster,
@@ -333,7 +336,8 @@ public final class ProduceEvents {
       List<Event> events,
       Duration timeout,
       Optional<ProducerSequence> producer,
-      Optional<MemoryReservation> memory) {
+      Optional<MemoryReservation> memory,
+      boolean replacesCancelledJobs) {
     /** Creates a request without memory accounting. */
     public ProduceRequest(
         Optional<String> cluster,
@@ -341,16 +345,28 @@ public final class ProduceEvents {
         List<Event> events,
         Duration timeout,
         Optional<ProducerSequence> producer) {
-      this(cluster, topic, events, timeout, producer, Optional.empty());
+      this(cluster, topic, events, timeout, producer, Optional.empty(), true);
     }
 
     public ProduceRequest withEvents(List<Event> newEvents) {
-      return new ProduceRequest(cluster, topic, newEvents, timeout, producer, memory);
+      return new ProduceRequest(
+          cluster, topic, newEvents, timeout, producer, memory, replacesCancelledJobs);
     }
 
     public ProduceRequest withMemory(MemoryReservation reservation) {
       return new ProduceRequest(
-          cluster, topic, events, timeout, producer, Optional.of(reservation));
+          cluster,
+          topic,
+          events,
+          timeout,
+          producer,
+          Optional.of(reservation),
+          replacesCancelledJobs);
+    }
+
+    public ProduceRequest keepingCancellations() {
+      return new ProduceRequest(
+          cluster, topic, events, timeout, producer, memory, /* replacesCancelledJobs= */ false);
     }
 
     private boolean requiresSchemas() {

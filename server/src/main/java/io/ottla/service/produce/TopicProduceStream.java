@@ -231,7 +231,8 @@ final class TopicProduceStream implements ProduceStream {
 
   private ProduceResult sendWithIds(List<NumberedEvent> events) {
     refreshTopic();
-    IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
+    IdDedupSender sender =
+        new IdDedupSender(topicRef, metrics, clock.millis(), /* replacesCancelledJobs= */ true);
     events.forEach(event -> sender.add(event.event(), partitionOf(event)));
     ProduceResult result = sender.send(System.nanoTime() + request.timeout().toNanos());
     for (EventResult event : result.events()) {

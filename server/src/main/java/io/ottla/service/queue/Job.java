@@ -10,6 +10,7 @@ import io.ottla.storage.record.DueTime;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * An event together with its state in a queue. Immutable.
@@ -42,6 +43,23 @@ public record Job(
   /** Returns the command that gives this job a new due time. */
   ChangeJob toChange(long dueMs) {
     return new ChangeJob(event.offset(), dueMs, DueTime.of(event.record().headers()));
+  }
+
+  /**
+   * Returns the number of deliveries. For a job that has left the queue, it is known only if the
+   * history has the end of its last delivery, or its cancellation.
+   */
+  public OptionalInt deliveries() {
+    if (outcome.isEmpty()) {
+      return OptionalInt.of(event.range().deliveries());
+    }
+    if (history.isEmpty()) {
+      return OptionalInt.empty();
+    }
+    return switch (history.getLast().type()) {
+      case ACCEPTED, CANCELLED, DEAD_LETTERED -> OptionalInt.of(history.getLast().delivery());
+      case FAILED, POSTPONED, RESCHEDULED, REDRIVEN -> OptionalInt.empty();
+    };
   }
 
   /** Returns whether this is a dead letter, or becomes one instead of its next delivery. */

@@ -37,7 +37,7 @@ import java.util.Optional;
  * Searches a queue's partitions for the events that one request returns to the queue. The time, the
  * bytes and the number of matches are bounded for all partitions together. Not thread-safe.
  */
-public final class LogSearch {
+final class LogSearch {
   private static final long MAX_SCAN_BYTES = 32 << 20;
   private static final Duration MAX_SCAN_TIME = Duration.ofSeconds(5);
   private static final int READ_BYTES = 256 * 1024;
@@ -50,17 +50,17 @@ public final class LogSearch {
   private long earlierMatches;
 
   /** Selects events. */
-  public interface Condition {
+  interface Condition {
     boolean selects(StoredRecord record, FilterTest filters) throws LeaderCallException;
   }
 
   /** Evaluates filters on one event. May block to decode its value. */
-  public interface FilterTest {
+  interface FilterTest {
     boolean matches(Filter filter) throws LeaderCallException;
   }
 
   /** The selected offsets of a partition, and where to continue if the search was cut short. */
-  public record Matches(List<Long> offsets, Optional<Long> nextOffset) {}
+  record Matches(List<Long> offsets, Optional<Long> nextOffset) {}
 
   /**
    * Creates a search.
@@ -68,14 +68,13 @@ public final class LogSearch {
    * @param sinceMs if positive, each partition is read from its first event with such a timestamp
    * @param maxMatches at most {@link Resend#MAX_OFFSETS}
    */
-  public LogSearch(long sinceMs, int maxMatches) {
+  LogSearch(long sinceMs, int maxMatches) {
     this.sinceMs = sinceMs;
     this.maxMatches = maxMatches;
   }
 
   /** Searches the offsets {@code [fromOffset, endOffset)} of a partition. Blocks. */
-  public Matches find(
-      QueuePartition partition, long fromOffset, long endOffset, Condition condition) {
+  Matches find(QueuePartition partition, long fromOffset, long endOffset, Condition condition) {
     Matches matches =
         LeaderRetry.call(
             partition.cluster(),

@@ -199,7 +199,7 @@ public final class EventIdTracker {
           new IdEntry(
               event.idHash(),
               event.checksum(),
-              batch.effectiveTimestamp(event.timestampMs()),
+              event.withMark(batch.effectiveTimestamp(Fingerprint.unmarked(event.timestampMs()))),
               offset++,
               nowMs,
               JobLoss.NONE));

@@ -70,8 +70,8 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
   }
 
   /**
-   * Returns the duplicates without those that replace a lost event or a cancelled job. An event
-   * with the timestamp of the original is a retry, and replaces no job.
+   * Returns the duplicates without those that replace a lost event or a cancelled job. A
+   * {@linkplain Fingerprint#isRetryOf retry} replaces no job.
    *
    * @param duplicates the original events, by index in {@code events}
    */
@@ -81,7 +81,7 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
     duplicates.forEach((index, original) -> {
       boolean replacesJob =
           original.jobLoss() == JobLoss.CANCELLED
-              && original.timestampMs() != events.get(index).timestampMs()
+              && !events.get(index).isRetryOf(original)
               && !queues.partitionJobs().isUnfinished(keyOf(partition), original.offset());
       if (!replacesJob && original.jobLoss() != JobLoss.EVENT_LOST) {
         remaining.put(index, original);

@@ -37,11 +37,44 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
    *
    * @param idHash 64 bits of the id's SHA-256 hash, or {@link #NO_ID}
    * @param checksum the checksum of the event's id, key and value
-   * @param timestampMs the record timestamp
+   * @param timestampMs the record timestamp, which tells a retry from an event that replaces a
+   *     cancelled job. If negative, it has a {@linkplain #marked mark} for that
    */
   public record Fingerprint(long idHash, long checksum, long timestampMs) {
     /** The hash of an event without an id. */
     public static final long NO_ID = 0;
+
+    private static final int TIME_BITS = 43;
+    private static final long TIME_MASK = (1L << TIME_BITS) - 1;
+
+    /**
+     * Returns a timestamp with a mark, for an event whose retry is stored under another timestamp.
+     * Requires feature level 2.
+     *
+     * <pre>{@code
+     * 1 | the lowest 20 bits of the mark | 43 bits of the timestamp
+     * }</pre>
+     */
+    public static long marked(long timestampMs, long mark) {
+      return Long.MIN_VALUE | (mark << TIME_BITS) | (timestampMs & TIME_MASK);
+    }
+
+    /** Removes the mark from a timestamp, if it has one. */
+    public static long unmarked(long timestampMs) {
+      return timestampMs < 0 ? timestampMs & TIME_MASK : timestampMs;
+    }
+
+    /** Returns the timestamp of an {@link IdWindow.IdEntry}, given that of its stored record. */
+    public long withMark(long storedMs) {
+      return timestampMs < 0 ? marked(storedMs, timestampMs >> TIME_BITS) : storedMs;
+    }
+
+    /** Returns whether this event has the mark of an earlier one, or else its timestamp. */
+    public boolean isRetryOf(IdWindow.IdEntry original) {
+      return timestampMs < 0
+          ? timestampMs >> TIME_BITS == original.timestampMs() >> TIME_BITS
+          : timestampMs == original.timestampMs();
+    }
 
     /** Returns the hash of an id, which is never {@link #NO_ID}. */
     public static long hashOf(byte[] id) {

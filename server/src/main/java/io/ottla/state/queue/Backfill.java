@@ -18,13 +18,6 @@ import java.util.stream.LongStream;
  */
 @Kind(9)
 public record Backfill(String filter, long endOffset, Resend events) implements QueueCommand {
-  /**
-   * What a request needs to know to compute this command.
-   *
-   * @param unmatchedJobs the number of {@link LegacyState#unmatched} jobs that await a backfill
-   */
-  public record Plan(String filter, FilterHistory history, long unmatchedJobs) {}
-
   /** Returns an upper bound on the ranges that this adds to {@link QueueState#requeued}. */
   long countRanges(QueueState state) {
     int unmatched =

@@ -8,6 +8,7 @@ import java.util.Optional;
 /**
  * What a queue knows of one offset, without its event. Immutable.
  *
+ * @param job has no delivery count if there is an outcome
  * @param history oldest first
  * @param outcome present unless the job is unfinished or a dead letter
  * @param filter what the event must match to be this job; empty if any event is
@@ -38,11 +39,10 @@ public record JobStatus(
         !history.isEmpty() && history.getLast().type() == JobHistory.Type.CANCELLED;
     JobOutcome outcome =
         known == JobOutcome.UNKNOWN && wasJustCancelled ? JobOutcome.CANCELLED : known;
-    int deliveries = history.isEmpty() ? 0 : history.getLast().delivery();
     var job =
         new JobRange(
             outcome == JobOutcome.CANCELLED ? JobState.CANCELLED : JobState.FINISHED,
-            DeliveryRange.unleased(offset, offset + 1, deliveries, 0));
+            DeliveryRange.unleased(offset, offset + 1, 0, 0));
     // An event that a scan has passed over has no record either, so it looks like a success.
     boolean mayBeSkipped = history.isEmpty() || outcome == JobOutcome.SUCCEEDED;
     return new JobStatus(job, history, Optional.of(outcome), mayBeSkipped ? filter : "");

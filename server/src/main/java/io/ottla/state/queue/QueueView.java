@@ -82,15 +82,6 @@ public final class QueueView {
     return Optional.ofNullable(state.scan).map(scan -> new ScanView(scan, stableOffset));
   }
 
-  public Backfill.Plan backfillPlan() {
-    long examined =
-        state.legacy.unmatched.countBelow(state.legacy.backfillUnmatchedFrom, Long.MIN_VALUE);
-    return new Backfill.Plan(
-        state.scanRules().filter(),
-        state.legacy.filters,
-        state.legacy.unmatched.eventCount() - examined);
-  }
-
   /** Returns whether the lease holds any event. */
   public boolean hasLease(long lease) {
     return state.leased.hasLease(lease);

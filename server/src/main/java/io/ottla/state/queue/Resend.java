@@ -16,6 +16,55 @@ import java.util.stream.IntStream;
 public record Resend(List<Long> offsets) implements QueueCommand {
   public static final int MAX_OFFSETS = 1000;
 
+  /** The jobs that a {@link Plan} includes, of those that are not unfinished. */
+  public enum Scope {
+    /** Those that are known not to have been cancelled. */
+    NOT_CANCELLED,
+    /** Also those whose cancellation may have been forgotten. */
+    UNLESS_CANCELLED,
+    ALL
+  }
+
+  /**
+   * Which of some events to resend, and how many are left out for each reason.
+   *
+   * @param pending the number of unfinished jobs
+   * @param maybeCancelled the number of events whose cancellation may have been forgotten
+   * @param filterFrom the offset from which only the queue's current filter has been applied
+   */
+  public record Plan(
+      List<Long> offsets, long pending, long cancelled, long maybeCancelled, long filterFrom) {
+    public static Plan of(QueueView view, List<Long> candidates, Scope scope) {
+      QueueState state = view.state;
+      List<Long> offsets = new ArrayList<>();
+      long pending = 0;
+      long cancelled = 0;
+      long maybeCancelled = 0;
+      for (long offset : candidates) {
+        if (isUnfinished(state, view.index, offset)) {
+          pending++;
+        } else if (scope == Scope.ALL || state.dead.overlaps(offset, offset + 1)) {
+          offsets.add(offset);
+        } else if (state.outcomes.at(offset).orElse(null) == JobOutcome.CANCELLED) {
+          cancelled++;
+        } else if (scope == Scope.NOT_CANCELLED && mayHaveBeenCancelled(state, offset)) {
+          maybeCancelled++;
+        } else {
+          offsets.add(offset);
+        }
+      }
+      long filterFrom = state.isLegacy ? state.legacy.filters.currentFrom() : state.filterFrom;
+      return new Plan(offsets, pending, cancelled, maybeCancelled, filterFrom);
+    }
+
+    /** A state is still legacy for a moment after the level is raised. */
+    private static boolean mayHaveBeenCancelled(QueueState state, long offset) {
+      return state.outcomes.at(offset).orElse(null) == JobOutcome.UNKNOWN
+          && !state.outcomes.isRecorded(offset)
+          && (state.isLegacy ? state.cancelled > 0 : offset < state.outcomes.cancellationsFrom);
+    }
+  }
+
   /** Returns the number of ranges of consecutive offsets. */
   long countRanges() {
     return IntStream.range(0, offsets.size())

@@ -255,7 +255,7 @@ class JobsTest {
     await().until(() -> get("/jobs?id=skipped").text().contains("outcome"));
 
     assertThat(outcomesOf("id=skipped")).containsExactly("unknown");
-    post("backfill", "").ok(200);
+    post("resend", "'since':0,'except_filter':'size(key) == 1'").ok(200);
     post("ack", "'accept':" + take("skipped")).ok(200);
     assertThat(outcomesOf("id=skipped")).containsExactly("succeeded");
   }

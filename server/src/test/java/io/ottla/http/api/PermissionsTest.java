@@ -145,7 +145,7 @@ class PermissionsTest {
       POST /queue/billing/discard?all=true | or
       POST /queue/billing/redrive?all=true | or
       POST /queue/billing/clear-key | or
-      POST /queue/billing/backfill | or
+      POST /queue/billing/resend | or
       POST /webhook {} | o
       GET /webhook | odrws
       GET /webhook/billing | or

@@ -33,7 +33,7 @@ class SafeModeTest {
           "POST /ingest/any",
           "POST /queue/filtered/take",
           "GET /queue/filtered/jobs",
-          "POST /queue/filtered/backfill",
+          "POST /queue/filtered/resend",
           "POST /webhook/good/resend",
           "POST /webhook/good/test",
           "POST /schedule/any/run",

@@ -431,9 +431,10 @@ final class RouteSamples {
         404 queue_not_found /queue/none/redrive
         403 forbidden:group by:other
         400 invalid_request:events[0].partition {"events":[{"topic":"mine","partition":9,"offset":0}]}
-      POST /queue/mine-queue/backfill
+      POST /queue/mine-queue/resend {"since":"2001-01-01","until":"2001-01-02"}
         404 cluster_not_found:cluster ?cluster=none
-        404 queue_not_found /queue/none/backfill
+        404 queue_not_found /queue/none/resend
+        422 invalid_filter:filter {"since":0,"filter":"("}
         403 forbidden:group by:other
       POST /queue/mine-queue/clear-key {"key":"k"}
         404 cluster_not_found:cluster ?cluster=none

@@ -93,8 +93,8 @@ class AuditedOperationsTest {
       PATCH /queue/q?paused=true
       POST /queue/q/clear-key {'key':'s3cr3t'}
         changed queue.clear_key c1/q dead=*
-      POST /queue/q/backfill
-        changed queue.backfill c1/q count=0
+      POST /queue/q/resend {'since':1,'until':2,'filter':'key == key','force':true}
+        changed queue.resend c1/q since=1 until=2 filter=true force=true count=0
       DELETE /queue/q
         failed queue.delete c1/q data_loss_not_allowed
       DELETE /queue/q?force=true

@@ -142,7 +142,7 @@ class ForeignObjectsTest {
       POST /queue/victim-queue/reschedule {'id':'a','delay_ms':0}
       POST /queue/victim-queue/discard?all=true
       POST /queue/victim-queue/redrive?all=true
-      POST /queue/victim-queue/backfill
+      POST /queue/victim-queue/resend {'since':0}
       POST /queue/victim-queue/clear-key
       POST /webhook {'name':'mine-hook','topics':['mine'],'url':'http://127.0.0.1:1'}
       GET /webhook/victim-hook

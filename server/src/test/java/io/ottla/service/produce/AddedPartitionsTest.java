@@ -50,7 +50,7 @@ class AddedPartitionsTest {
       var upload = new StreamRequest(Optional.empty(), "t", HangTimeout.DURATION, Optional.empty());
       TopicRef before = deployment.deployment().topic(Optional.empty(), "t");
       ProduceStream delayedUpload = produce.openStream(upload);
-      var delayedRequest = new IdDedupSender(before, produce.metrics(), 1);
+      var delayedRequest = new IdDedupSender(before, produce.metrics(), 1, true);
       EVENTS.forEach(event -> delayedRequest.add(event.event(), 0));
       before
           .cluster()

@@ -10,7 +10,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.service.TestServices;
 import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.service.webhook.ResendEvents;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -37,7 +36,8 @@ class HeldPartsTest {
 
       assertWaitsForPermit(
           () -> services.jobs().matching().list(queue, JobSelector.Matching.ALL, start, limits));
-      assertWaitsForPermit(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, start, 1000));
+      assertWaitsForPermit(
+          () -> ResendEvents.range(queue, ResendEvents.Range.ALL, start, 1000, false));
     }
   }
 

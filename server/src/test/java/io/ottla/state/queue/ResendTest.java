@@ -10,12 +10,19 @@ import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueResult.ResendResult;
+import io.ottla.state.queue.QueueState.Eviction;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Resend.Plan;
+import io.ottla.state.queue.Resend.Scope;
 import io.ottla.storage.record.Delay;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ResendTest {
   private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 3);
@@ -57,6 +64,30 @@ class ResendTest {
     }
 
     assertThat(counts().unfinished()).isPositive().isEqualTo(returned);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void planLeavesOutWhatMayHaveBeenCancelledOnceACancellationIsForgotten(boolean isUpgraded) {
+    var jobs = new JobFixture(1 << 20);
+    jobs.open(ScanRules.NONE);
+    if (isUpgraded) {
+      jobs.apply(jobs.key, new QueueCommand.Upgrade());
+    }
+    List<Long> offsets = Stream.generate(() -> jobs.publish(0)).limit(5).toList();
+    jobs.take(1);
+    jobs.ack(new Ack(AckType.REJECT, 1, 0, 1));
+    jobs.change(1, QueueState.NEVER);
+    jobs.query(view -> view.state.evict(Eviction.JOB_OUTCOMES, 0, 0));
+    jobs.change(2, QueueState.NEVER);
+    jobs.take(1);
+    jobs.ack(new Ack(AckType.ACCEPT, 2, 3, 4));
+    Function<Scope, Plan> plan = scope -> jobs.query(view -> Plan.of(view, offsets, scope));
+
+    assertThat(plan.apply(Scope.NOT_CANCELLED)).isEqualTo(new Plan(List.of(0L, 3L), 1, 1, 1, 0));
+    assertThat(plan.apply(Scope.UNLESS_CANCELLED))
+        .isEqualTo(new Plan(List.of(0L, 1L, 3L), 1, 1, 0, 0));
+    assertThat(plan.apply(Scope.ALL)).isEqualTo(new Plan(List.of(0L, 1L, 2L, 3L), 1, 0, 0, 0));
   }
 
   private static Resend everyOtherOffsetFrom(long first) {

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param state one of the states of {@link Jobs#list}, or {@code cancelled} or {@code finished}
  * @param outcome how a finished or cancelled job has left the queue: {@code succeeded}, {@code
  *     cancelled}, {@code discarded}, {@code filtered} or {@code unknown}; otherwise null
- * @param deliveries the number of attempts so far
+ * @param deliveries the number of attempts so far; null if the queue has not recorded it for a
+ *     finished job
  * @param dueAt the current due time of a waiting job; otherwise null
  * @param leaseExpiresAt when the lease of a job in flight ends; otherwise null
  * @param lastError the reason for the last failure; null if none is known
@@ -28,7 +29,7 @@ public record JobDescription(
     ConsumerRecord event,
     String state,
     @Nullable String outcome,
-    long deliveries,
+    @Nullable Long deliveries,
     @Nullable Instant dueAt,
     @Nullable Instant leaseExpiresAt,
     @Nullable String lastError,
@@ -59,7 +60,7 @@ public record JobDescription(
         event.record(),
         fields.text("state"),
         fields.optionalText("outcome"),
-        fields.count("delivery"),
+        fields.optionalNumber("delivery"),
         fields.optionalInstant("due_at"),
         fields.optionalInstant("lease_expires_at"),
         fields.optionalText("last_error"),

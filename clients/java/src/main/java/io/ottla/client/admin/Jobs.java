@@ -40,8 +40,8 @@ public final class Jobs {
   }
 
   /**
-   * {@return a client that only counts the jobs that it would cancel, reschedule, redrive or
-   * discard} It rejects other changes with an {@link IllegalStateException}.
+   * {@return a client that only counts the jobs that it would cancel, reschedule, redrive, discard
+   * or resend} It rejects other changes with an {@link IllegalStateException}.
    */
   public Jobs dryRun() {
     return new Jobs(client, true);
@@ -175,22 +175,17 @@ public final class Jobs {
   }
 
   /**
-   * Delivers the events that match a queue's filter, and that its earlier filters have skipped.
-   * Safe to repeat. Waits while the queue has no space, and fails after two minutes without
-   * progress.
+   * Delivers events again that match the filter of a queue or webhook. This may repeat a finished
+   * job, and never doubles an unfinished one. A range can take several requests, so some events may
+   * have been queued if it fails. Each request after the first is retried for two minutes, also
+   * while the queue is full.
    *
    * @param queue the queue name
-   * @return the number of events added
+   * @param selector the events
+   * @return the totals
    */
-  public long backfill(String queue) {
-    rejectDryRun("backfill");
-    long count = 0;
-    Fields result;
-    do {
-      result = client.sendUntilQueued(Request.post("queue", queue, "backfill"));
-      count += result.number("count");
-    } while (!result.flag("complete"));
-    return count;
+  public ResentEvents resend(String queue, ResendSelector selector) {
+    return selector.send(client, "queue", queue, isDryRun);
   }
 
   /**

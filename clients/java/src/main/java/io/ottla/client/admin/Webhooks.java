@@ -118,15 +118,13 @@ public final class Webhooks {
    * @return whether it was queued or still pending
    */
   public ResentEvents resend(String name, @Nullable String topic, int partition, long offset) {
-    return resendAll(
-        name,
-        Settings.NONE.with("topic", topic).with("partition", partition).with("offset", offset));
+    return resend(name, ResendSelector.event(topic, partition, offset));
   }
 
   /**
-   * Sends the matching events of a time range again. This can take several requests, so some events
-   * may have been queued if it fails. Each request after the first is retried for two minutes, also
-   * while the queue is full.
+   * Sends the matching events of a time range again, except cancelled ones. This can take several
+   * requests, so some events may have been queued if it fails. Each request after the first is
+   * retried for two minutes, also while the queue is full.
    *
    * @param name the name
    * @param topic one of the webhook's topics; null for all
@@ -136,28 +134,18 @@ public final class Webhooks {
    */
   public ResentEvents resend(
       String name, @Nullable String topic, Instant since, @Nullable Instant until) {
-    return resendAll(
-        name,
-        Settings.NONE
-            .with("limit", 1000)
-            .with("topic", topic)
-            .with("since", since.toEpochMilli())
-            .with("until", until == null ? null : until.toEpochMilli()));
+    return resend(name, ResendSelector.range(topic, since, until));
   }
 
-  private ResentEvents resendAll(String name, Settings selection) {
-    long count = 0;
-    long pending = 0;
-    String cursor = null;
-    do {
-      Request request =
-          selection.addTo(Request.post("webhook", name, "resend")).field("cursor", cursor);
-      Fields result = cursor == null ? client.send(request) : client.sendUntilQueued(request);
-      count += result.number("count");
-      pending += result.number("pending");
-      cursor = result.optionalText("next_cursor");
-    } while (cursor != null);
-    return new ResentEvents(count, pending);
+  /**
+   * Sends the selected events again, like {@link Jobs#resend}, which also has a dry run.
+   *
+   * @param name the name
+   * @param selector the events
+   * @return the totals
+   */
+  public ResentEvents resend(String name, ResendSelector selector) {
+    return selector.send(client, "webhook", name, /* isDryRun= */ false);
   }
 
   private Fields page(Request request, Settings conditions, int limit, @Nullable String cursor) {

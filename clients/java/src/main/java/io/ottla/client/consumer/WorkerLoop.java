@@ -227,8 +227,9 @@ final class WorkerLoop implements Runnable {
     Retries retries = queue.newRetries();
     for (int failures = 0; ; failures++) {
       try {
-        // After a retry, the lease may have been ended by the first attempt.
-        if (QueueClient.reportsLoss(queue.send(request)) && failures == 0) {
+        // A retry lists a lease that the first attempt has ended, unless that made a dead letter.
+        if (QueueClient.reportsLoss(queue.send(request))
+            && (failures == 0 || outcome.type().equals("reject"))) {
           lease.markLost();
         }
         return;

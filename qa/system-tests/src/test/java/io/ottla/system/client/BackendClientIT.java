@@ -125,9 +125,9 @@ class BackendClientIT {
       assertThat(webhooks.list(Settings.NONE.with("topic", name), 10, null).items()).hasSize(1);
       assertThat(incoming.list(name)).hasSize(1);
       webhooks.alter(name, Settings.NONE.with("paused", true));
-      assertThat(webhooks.resend(name, null, 0, 0)).isEqualTo(new ResentEvents(1, 0));
+      assertThat(webhooks.resend(name, null, 0, 0)).isEqualTo(new ResentEvents(1, 0, 0, 0));
       assertThat(webhooks.resend(name, null, Instant.EPOCH, null))
-          .isEqualTo(new ResentEvents(0, 1));
+          .isEqualTo(new ResentEvents(0, 1, 0, 0));
       incoming.delete(name);
       assertThat(webhooks.test(name).succeeded()).isFalse();
       webhooks.delete(name, true);

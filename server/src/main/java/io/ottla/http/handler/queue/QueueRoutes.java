@@ -19,7 +19,6 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
-import io.ottla.service.queue.BackfillEvents;
 import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
@@ -59,8 +58,7 @@ public final class QueueRoutes {
         Route.listing("/queue", this::list).requires(DESCRIBE),
         Route.listing("/queue/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/queue/{name}", this::alter).requires(MANAGE_QUEUE),
-        Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE),
-        Route.of("POST", "/queue/{name}/backfill", this::backfill).requires(MANAGE_QUEUE));
+        Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE));
   }
 
   record QueueListJson(List<QueueJson> queues, Optional<String> nextCursor) {}
@@ -125,6 +123,18 @@ public final class QueueRoutes {
         byTopic.put(topic.name(), CountsJson.of(queue.forTopic(topic)));
       }
       return byTopic;
+    }
+  }
+
+  /** A changed queue or webhook, with the filter that the change has replaced or removed. */
+  @JsonPropertyOrder("current")
+  public record AlteredJson(
+      @JsonUnwrapped Record current,
+      @JsonInclude(Include.NON_ABSENT) Optional<String> previousFilter) {
+    public static AlteredJson of(Record current, ServedQueue before, ServedQueue after) {
+      Optional<String> filter = before.queue().settings().filter();
+      return new AlteredJson(
+          current, filter.filter(_ -> !filter.equals(after.queue().settings().filter())));
     }
   }
 
@@ -361,7 +371,7 @@ public final class QueueRoutes {
         fields.has("topics")
             ? queues.alter(fields.text("cluster"), queue, parseTopics(fields), change, isForced)
             : queues.alterAndSubscribe(queue, List.of(), change, isForced);
-    return Reply.json(200, toSavedJson(request, saved));
+    return Reply.json(200, AlteredJson.of(toSavedJson(request, saved), queue, saved));
   }
 
   private Reply delete(Request request) {
@@ -370,12 +380,6 @@ public final class QueueRoutes {
     ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
     services.queues(request.permissions(), MANAGE_QUEUE).delete(queue, isForced);
     return Reply.noContent();
-  }
-
-  private Reply backfill(Request request) {
-    ServedQueue queue =
-        findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
-    return Reply.json(200, BackfillEvents.run(queue));
   }
 
   /** Looks up the queue named in the path and authorizes the action on it. */

@@ -21,15 +21,12 @@ import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
-import io.ottla.service.queue.QueuePosition;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.AttemptLogs;
-import io.ottla.service.webhook.ResendEvents;
 import io.ottla.service.webhook.WebhookState;
 import io.ottla.service.webhook.WebhookUpdate;
 import io.ottla.service.webhook.Webhooks;
-import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;
@@ -68,7 +65,6 @@ public final class WebhookRoutes {
           "cluster", "search", "topic", "state", "condition", SummaryView.FIELD, "limit", "cursor");
   private static final Paging WEBHOOKS = new Paging("webhooks");
   private static final Paging ATTEMPTS = new Paging("attempts");
-  private static final Paging RESEND = new Paging("resend");
 
   private final Services services;
 
@@ -86,7 +82,6 @@ public final class WebhookRoutes {
         Route.listing("/webhook/{name}/attempts", this::attempts)
             .deduplicatesBy(Deduplication.ID)
             .requires(DESCRIBE),
-        Route.of("POST", "/webhook/{name}/resend", this::resend).requires(MANAGE_WEBHOOK),
         Route.of("POST", "/webhook/{name}/test", this::test).requires(MANAGE_WEBHOOK));
   }
 
@@ -309,7 +304,8 @@ public final class WebhookRoutes {
                     change,
                     isForced)
             : managedQueues(request).alterAndSubscribe(queue, List.of(), change, isForced);
-    return Reply.json(200, QueueRoutes.describeSaved(saved, ready -> toJson(request, ready, true)));
+    WebhookJson json = QueueRoutes.describeSaved(saved, ready -> toJson(request, ready, true));
+    return Reply.json(200, QueueRoutes.AlteredJson.of(json, queue, saved));
   }
 
   private Reply delete(Request request) {
@@ -369,60 +365,6 @@ public final class WebhookRoutes {
       throw fields.invalid("partition", "does not exist");
     }
     return selected;
-  }
-
-  record ResentJson(long count, long pending, Optional<String> nextCursor) {}
-
-  private Reply resend(Request request) {
-    Fields fields =
-        request.fields(
-            Set.of("cluster", "topic", "partition", "offset", "since", "until", "limit", "cursor"));
-    fields.rejectNull("topic", "partition", "offset", "since", "until");
-    ServedQueue queue = selectPartitions(find(request, fields, MANAGE_WEBHOOK), fields);
-    ResendEvents.Resent resent =
-        fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields);
-    return Reply.json(
-        200,
-        new ResentJson(
-            resent.count(),
-            resent.pending(),
-            resent.next().map(QueuePosition::key).map(RESEND.of(queue.queue().name())::cursorOf)));
-  }
-
-  private static ResendEvents.Resent resendOne(ServedQueue queue, Fields fields) {
-    if (fields.has("since") || fields.has("until") || fields.has("limit") || fields.has("cursor")) {
-      throw fields.invalid("offset", "cannot be combined with a time range");
-    }
-    if (queue.partitions().size() != 1) {
-      throw fields.missing(fields.has("partition") ? "topic" : "partition");
-    }
-    long offset = fields.longInteger("offset", 0, Long.MAX_VALUE).orElseThrow();
-    return ResendEvents.one(queue.partitions().getFirst(), offset);
-  }
-
-  private static ResendEvents.Resent resendRange(ServedQueue queue, Fields fields) {
-    if (!fields.has("since")) {
-      throw fields.invalid("since", "or \"offset\" is required");
-    }
-    long sinceMs = timestampMs(fields.startFrom("since").orElseThrow());
-    long untilMs = timestampMs(fields.startFrom("until").orElse(StartFrom.LATEST));
-    if (untilMs <= sinceMs) {
-      throw fields.invalid("since", "must be before \"until\"");
-    }
-    QueuePosition from =
-        RESEND
-            .of(queue.queue().name())
-            .parseCursor(fields, QueuePosition::parse)
-            .orElse(QueuePosition.START);
-    return ResendEvents.range(queue, sinceMs, untilMs, from, Paging.parseLimit(fields));
-  }
-
-  private static long timestampMs(StartFrom time) {
-    return switch (time) {
-      case StartFrom.Earliest _ -> Long.MIN_VALUE;
-      case StartFrom.Latest _ -> Long.MAX_VALUE;
-      case StartFrom.At(long timestampMs) -> timestampMs;
-    };
   }
 
   private Reply test(Request request) {

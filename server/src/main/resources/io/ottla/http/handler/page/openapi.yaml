@@ -3619,28 +3619,37 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
-  /queue/{name}/backfill:
+  /queue/{name}/resend:
     parameters:
       - $ref: '#/components/parameters/QueueName'
       - $ref: '#/components/parameters/Cluster'
     post:
-      operationId: backfillQueue
+      operationId: resendQueueEvents
       tags: [Queues]
       x-stability: experimental
-      summary: Deliver the events that earlier filters skipped
+      x-selectors: [offset, since]
+      summary: Deliver one event or a time range again
       description: |
-        Adds the retained events that match the current filter of a queue or webhook, and that none of its earlier filters has selected.
-        A request adds up to 1,000 events, and is safe to repeat.
+        Returns the selected events that match the filter of a queue or webhook to it, with a new delivery count. This may repeat a
+        finished job, and never doubles an unfinished one. A range leaves out cancelled jobs.
+        A request handles one page of a time range. While `next_cursor` is not null, repeat it with that value as `cursor`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Resend'}
+            example: {since: '2001-01-01', until: '2001-01-02', dry_run: true}
       responses:
         '200':
-          description: The events were queued
+          description: The events were queued, or counted
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Backfilled'}
+              schema: {$ref: '#/components/schemas/Resent'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '422': {$ref: '#/components/responses/ResendRejected'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3891,6 +3900,7 @@ paths:
       summary: Send one event or a time range again
       description: |
         Returns the selected events that match the webhook's filter to its queue, with a new delivery count and the same `webhook-id`.
+        A range leaves out cancelled events.
         A request handles one page of a time range. While `next_cursor` is not null, repeat it with that value as `cursor`.
       requestBody:
         required: true
@@ -3908,6 +3918,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '422': {$ref: '#/components/responses/ResendRejected'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -6248,6 +6259,12 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [topic_compacted, invalid_filter]
+    ResendRejected:
+      description: '`invalid_filter`: a filter is invalid. `invalid_feature_level`: the request requires `ottla feature upgrade`'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [invalid_filter, invalid_feature_level]
     TooManyQueues:
       description: '`too_many_queues`: the limit on queues, on their partitions or on the topics of one queue is reached'
       content:
@@ -7649,7 +7666,7 @@ components:
         offset: {type: integer, format: int64}
         timestamp: {description: Milliseconds since the Unix epoch, type: integer, format: int64}
         cursor: {description: 'With `cursors=true`: the position after this event, at which a read or stream can continue', type: string}
-        delivery: {description: 'In a queue: the delivery count', type: integer}
+        delivery: {description: 'In a queue: the delivery count. Absent if it is not recorded for a finished job.', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
         state: {description: For a job, type: string, x-extensible-enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
         outcome:
@@ -8459,6 +8476,7 @@ components:
         retry_backoff_ms: {type: integer}
         retry_backoff_max_ms: {type: integer}
         filter: {$ref: '#/components/schemas/QueueFilter'}
+        previous_filter: {x-stability: experimental, description: 'Only in the response to a change: the filter that it has replaced or removed', type: string}
         order: {$ref: '#/components/schemas/QueueOrder'}
         paused: {type: boolean}
         webhook: {type: boolean}
@@ -8557,13 +8575,6 @@ components:
         topic: {description: 'Default: all topics of the queue', type: string}
         key: {type: string}
         key_base64: {type: string}
-
-    Backfilled:
-      type: object
-      required: [count, complete]
-      properties:
-        count: {description: The number of events that this request added, type: integer, format: int64}
-        complete: {description: 'If false, repeat the request to continue', type: boolean}
 
     ClearedKey:
       type: object
@@ -8675,7 +8686,7 @@ components:
       required: [cluster, lost, lease_ms]
       properties:
         cluster: {description: The cluster that served the request, type: string}
-        lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
+        lost: {description: 'Leases whose acknowledgement or renewal had no effect, unless their jobs have ended that way', type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
 
@@ -8684,7 +8695,7 @@ components:
       required: [cluster, lost, lease_ms, lease, events]
       properties:
         cluster: {description: The cluster that served the request, type: string}
-        lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
+        lost: {description: 'Leases whose acknowledgement or renewal had no effect, unless their jobs have ended that way', type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         idle:
@@ -8945,6 +8956,7 @@ components:
         retry_backoff_ms: {type: integer}
         retry_backoff_max_ms: {type: integer}
         filter: {$ref: '#/components/schemas/QueueFilter'}
+        previous_filter: {x-stability: experimental, description: 'Only in the response to a change: the filter that it has replaced or removed', type: string}
         order: {$ref: '#/components/schemas/QueueOrder'}
         paused: {type: boolean}
         webhook: {type: boolean}
@@ -9016,20 +9028,31 @@ components:
       additionalProperties: false
       description: Either `offset` or `since` is required.
       properties:
-        topic: {description: Required with `offset` if the webhook has several topics, type: string}
+        topic: {description: Required with `offset` if there are several topics, type: string}
         partition: {description: Required with `offset` if there are several partitions, type: integer, minimum: 0, maximum: 1000000}
         offset: {type: integer, format: int64, minimum: 0}
         since: {description: The lowest event timestamp, $ref: '#/components/schemas/StartFrom'}
         until: {description: The exclusive end of the timestamps, $ref: '#/components/schemas/StartFrom'}
+        filter: {x-stability: experimental, description: 'A further filter for a range. An error in it counts as no match.', type: string}
+        except_filter:
+          x-stability: experimental
+          description: |
+            An earlier filter of the queue, to select only what it has skipped. Its matches are left out, and the range ends where the
+            current filter began. An error in it counts as no match.
+          type: string
+        dry_run: {x-stability: experimental, description: 'Only count the events. Default: `false`.', type: boolean}
+        force: {x-stability: experimental, description: 'Include the events that would be counted as `maybe_cancelled`. Default: `false`.', type: boolean}
         limit: {description: 'The maximum number of events in this request. Default: 100.', type: integer, minimum: 1, maximum: 1000}
         cursor: {description: The `next_cursor` of the previous response, type: [string, 'null']}
 
     Resent:
       type: object
-      required: [count, pending, next_cursor]
+      required: [count, pending, cancelled, maybe_cancelled, next_cursor]
       properties:
-        count: {description: Events that were returned to the queue, type: integer}
+        count: {description: 'Events that were returned to the queue, or would be in a dry run', type: integer}
         pending: {description: Events that were left alone because they are still in the queue, type: integer}
+        cancelled: {x-stability: experimental, description: Events that were left out because their jobs were cancelled, type: integer}
+        maybe_cancelled: {x-stability: experimental, description: Events that were left out because the queue no longer knows whether they were cancelled, type: integer}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     DeliveryAttempts:

@@ -9,7 +9,6 @@ import io.ottla.cluster.api.TestSchemas;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.Backfill;
-import io.ottla.state.queue.FilterHistory;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
@@ -202,21 +201,6 @@ class PartitionScannerTest {
     var events = new Resend(LongStream.range(0, endOffset).boxed().toList());
     partition.apply(1, new Backfill("key != 'b'", endOffset, events));
     return partition.drain(1);
-  }
-
-  @Test
-  void forgottenFilterEndsTheBackfillOfItsEvents() throws IOException {
-    for (int change = 0; change < 10; change++) {
-      partition.open(1, "key == 'k" + change + "'", false);
-      partition.publish("a");
-      partition.scan();
-    }
-
-    FilterHistory history = partition.query(1, view -> view.backfillPlan().history());
-
-    assertThat(history.spans()).hasSize(8);
-    assertThat(history.backfillFrom("key == 'a'")).isOne();
-    assertThat(history.currentFrom()).isEqualTo(9);
   }
 
   @Test

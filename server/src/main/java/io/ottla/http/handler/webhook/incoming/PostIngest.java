@@ -105,7 +105,9 @@ final class PostIngest implements RequestHandler {
             TIMEOUT,
             Optional.empty());
     ServiceResult<ProduceResult> result =
-        services.produceEvents(Permissions.ALL).produceAll(request.withMemory(memory));
+        services
+            .produceEvents(Permissions.ALL)
+            .produceAll(request.withMemory(memory).keepingCancellations());
     if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
         && error.code() == ErrorCode.ID_REUSED) {
       if (events.size() == 1 && usesStripeEventIds(ref.webhook())) {
