@@ -3,9 +3,9 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;

@@ -1,6 +1,5 @@
 package io.ottla.cluster.api;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterView;

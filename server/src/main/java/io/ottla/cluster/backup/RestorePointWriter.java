@@ -3,6 +3,7 @@ package io.ottla.cluster.backup;
 import static com.google.common.base.Preconditions.checkState;
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.DamagedArchiveException;
 import io.ottla.cluster.backup.archive.GroupCut;
@@ -11,7 +12,6 @@ import io.ottla.cluster.backup.archive.ObjectKeys;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.cluster.backup.archive.WalObject;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.ClusterView;

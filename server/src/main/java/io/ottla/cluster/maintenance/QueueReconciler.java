@@ -1,6 +1,6 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Queue;

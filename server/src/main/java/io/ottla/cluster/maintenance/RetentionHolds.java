@@ -1,7 +1,7 @@
 package io.ottla.cluster.maintenance;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.datagroup.LeaderReplica;

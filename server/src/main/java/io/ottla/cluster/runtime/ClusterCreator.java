@@ -1,7 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.backup.BackupNames;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.cluster.serving.listener.PortAllocator;
 import io.ottla.platform.result.ErrorCode;

@@ -1,8 +1,8 @@
 package io.ottla.service.monitoring;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster.OfflineState;

@@ -1,10 +1,10 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.cluster.serving.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;

@@ -1,9 +1,9 @@
 package io.ottla.service.queue;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.hash.Hashing;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.GroupCut;
 import io.ottla.cluster.backup.archive.ObjectKeys;
@@ -15,7 +16,6 @@ import io.ottla.cluster.backup.archive.Snapshot;
 import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.cluster.backup.archive.WalObject;
 import io.ottla.cluster.backup.restore.SelectedBackup;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.bucket.Content;

@@ -1,11 +1,11 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.GroupCut;
 import io.ottla.cluster.backup.archive.RestoreChain;
 import io.ottla.cluster.backup.archive.RestorePoint;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;

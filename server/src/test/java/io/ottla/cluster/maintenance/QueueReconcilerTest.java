@@ -2,7 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand;

@@ -2,9 +2,9 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Path;

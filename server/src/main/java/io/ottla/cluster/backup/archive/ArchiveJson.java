@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup.archive;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.platform.json.JsonMappers;
 import java.io.IOException;

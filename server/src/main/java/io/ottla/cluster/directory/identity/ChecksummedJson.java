@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.json.JsonMappers;
 import java.io.IOException;

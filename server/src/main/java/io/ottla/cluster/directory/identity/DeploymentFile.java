@@ -1,6 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
 import java.util.List;

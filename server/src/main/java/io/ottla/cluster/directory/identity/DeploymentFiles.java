@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;

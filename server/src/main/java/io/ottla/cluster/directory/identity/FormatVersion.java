@@ -1,5 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
+import io.ottla.cluster.api.FeatureLevel;
+
 /**
  * The version that is stored in the identity files of a data directory, and in the restore points
  * and snapshots of a backup. It covers all files that they lead to. Data of any other version is

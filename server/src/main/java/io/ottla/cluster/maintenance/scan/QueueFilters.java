@@ -2,7 +2,7 @@ package io.ottla.cluster.maintenance.scan;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterIndex;

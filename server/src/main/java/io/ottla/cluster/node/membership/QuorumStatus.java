@@ -1,6 +1,6 @@
 package io.ottla.cluster.node.membership;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.node.placement.BrokerAssignment;
 import java.util.OptionalLong;
 import java.util.Set;

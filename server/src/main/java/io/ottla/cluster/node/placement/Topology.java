@@ -1,7 +1,7 @@
 package io.ottla.cluster.node.placement;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.node.placement.TopologyCommand.AddNode;
 import io.ottla.cluster.node.placement.TopologyCommand.AssignCluster;

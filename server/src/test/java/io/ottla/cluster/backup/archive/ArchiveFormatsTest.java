@@ -3,7 +3,7 @@ package io.ottla.cluster.backup.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.replication.api.TestEntries;
 import io.ottla.testkit.Golden;

@@ -2,6 +2,7 @@ package io.ottla.cluster.backup.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.GroupCut;
 import io.ottla.cluster.backup.archive.ObjectKeys;
@@ -10,7 +11,6 @@ import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.Snapshot;
 import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.cluster.backup.archive.WalObject;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Checkpoint;

@@ -6,12 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.ObjectKeys;
 import io.ottla.cluster.backup.archive.ObjectRef;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.WalObject;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;

@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.cluster.directory.identity.NodeIncarnations.IncarnationMark;
 import io.ottla.platform.disk.SimulatedDisk;

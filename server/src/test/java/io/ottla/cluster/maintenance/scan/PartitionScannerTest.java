@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.TestSchemas;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.queue.Backfill;
 import io.ottla.state.queue.QueueCommand;

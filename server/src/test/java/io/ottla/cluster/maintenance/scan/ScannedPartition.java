@@ -3,8 +3,8 @@ package io.ottla.cluster.maintenance.scan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LaggingSchemas;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.StateKind;

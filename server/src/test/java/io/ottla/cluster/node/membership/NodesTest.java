@@ -3,7 +3,7 @@ package io.ottla.cluster.node.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.node.placement.TopologyCommand;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;

@@ -2,7 +2,7 @@ package io.ottla.cluster.node.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeIncarnations;
 import io.ottla.cluster.node.placement.BrokerName;

@@ -3,7 +3,7 @@ package io.ottla.cluster.node.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.TopicClaims;

@@ -1,4 +1,4 @@
-package io.ottla.cluster.directory.identity;
+package io.ottla.cluster.api;
 
 /**
  * Feature levels, which determine the formats that a deployment may write. Each level includes the
