@@ -1,7 +1,7 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
@@ -160,7 +160,9 @@ public final class DescribeProblems {
     }
     String summary =
         "The feature level is 1, so dead letters can be evicted and expire with their events, a new"
-            + " filter does not apply to waiting jobs, and a resend can repeat cancelled jobs.";
+            + " filter does not apply to waiting jobs, a webhook's filter skips events that lack a"
+            + " field, queues cannot resend a range, and a resend or retry can revive a cancelled"
+            + " job. Nodes of version 1.0 also delete waiting jobs, and skip filter errors.";
     return Optional.of(
         HealthProblem.of(ProblemKind.FEATURE_LEVEL_LOW, Resource.DEPLOYMENT, summary)
             .withCommand("feature list")
