@@ -650,14 +650,6 @@ public final class Cluster implements ServingCluster {
   }
 
   /**
-   * Returns the reason if any group currently rejects large writes because its brokers' disks are
-   * full.
-   */
-  public Optional<String> diskFullReason() {
-    return dataGroups().stream().flatMap(group -> group.diskFullReason().stream()).findFirst();
-  }
-
-  /**
    * Blocks for at most {@code timeout} until each group has its preferred leader and every replica
    * has entries. The cluster is already usable before that.
    */
