@@ -222,15 +222,16 @@ public record Permissions(
   /**
    * Returns a grant that would allow the action in a group or transactional id, for an error.
    *
-   * @param topic if empty, the topic of an existing grant for the action, or else a placeholder
+   * @param topic if empty, the only topic for which the action is granted, or else a placeholder
    */
   public String grantFor(Action action, Optional<String> topic, String name) {
-    Optional<String> granted =
+    List<String> granted =
         grants.stream()
             .filter(grant -> grant.action().implies(action))
             .map(grant -> grant.topic().text())
-            .findFirst();
-    String names = topic.or(() -> granted).orElse("TOPIC") + "@" + name;
+            .distinct()
+            .toList();
+    String names = topic.orElse(granted.size() == 1 ? granted.getFirst() : "TOPIC") + "@" + name;
     return action.text() + (names.contains("/") ? ":*/" : ":") + names;
   }
 

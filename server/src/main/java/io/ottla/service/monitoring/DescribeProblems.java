@@ -9,6 +9,7 @@ import io.ottla.cluster.runtime.OfflineCluster.OfflineState;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
 import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.coordinator.GroupAuthorization;
 import io.ottla.service.monitoring.HealthProblem.Resource;
@@ -124,6 +125,11 @@ public final class DescribeProblems {
     if (authorization.isUnlimited()) {
       problems.addAll(overdueBackupErasures());
       missingGuarantees().ifPresent(problems::add);
+      if (!authorization.permissions().allowsInAllGroups(Action.DESCRIBE)) {
+        problems.add(
+            notChecked("The groups, queues and webhooks of other owners were not checked.")
+                .withRemedy("To monitor them, use a token with the grant describe:*@*."));
+      }
       reports.values().forEach(report -> problems.addAll(report.privilegedProblems()));
       securityWarnings.forEach(
           text -> problems.add(HealthProblem.of(ProblemKind.INSECURE, Resource.DEPLOYMENT, text)));

@@ -49,7 +49,11 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   public TransactionOutcome initProducer(
       ServingCluster cluster, String transactionalId, InitProducer step) {
     TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
-    TransactionOutcome outcome = coordinator.submitStep(transactionalId, step);
+    // An id keeps its owner, or an operator who fences a producer would lock its application out.
+    Owner owner = coordinator.findOwner(transactionalId).orElse(step.owner());
+    TransactionOutcome outcome =
+        coordinator.submitStep(
+            transactionalId, new InitProducer(owner, step.expectedProducer(), step.timeoutMs()));
     var _ = awaitDelivery(coordinator, outcome);
     return outcome;
   }

@@ -273,6 +273,22 @@ class OwnershipTest {
   }
 
   @Test
+  void operatorWhoFencesAProducerDoesNotTakeItsTransactionalId() {
+    server.initProducerId("plain", producer("fenced", -1).initTransactions());
+
+    server.initProducerId("root", producer("fenced", -1).initTransactions());
+
+    assertThat(server.kafkaError("plain", 4, producer("fenced", -1).initTransactions()))
+        .isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void problemsSayThatTheGroupsOfOtherOwnersWereNotChecked() throws Exception {
+    assertThat(server.ok("plain", "GET /problems").toString()).contains("describe:*@*");
+    assertThat(server.ok("monitor", "GET /problems").toString()).doesNotContain("describe:*@*");
+  }
+
+  @Test
   void failureTextsAreShownOnlyToThoseWhoMayConsume() throws Exception {
     server.ok("root", "POST /topic {'name':'cards','partitions':1}");
     server.ok("root", "POST /queue {'name':'cards','topics':['cards']}");

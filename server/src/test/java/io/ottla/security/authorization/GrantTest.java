@@ -141,6 +141,14 @@ class GrantTest {
   }
 
   @Test
+  void suggestedGrantDoesNotGuessAmongSeveralTopics() {
+    Permissions permissions = Permissions.parse("consume:secret consume:orders");
+
+    assertThat(permissions.grantFor(Action.CONSUME, Optional.empty(), "q"))
+        .isEqualTo("consume:TOPIC@q");
+  }
+
+  @Test
   void onlyAdminRoleAllowsAdministration() {
     assertThat(Permissions.of(Role.OPERATOR).allows(Action.OPERATE)).isTrue();
     assertThat(Permissions.of(Role.OPERATOR).allows(Action.ADMINISTER)).isFalse();
