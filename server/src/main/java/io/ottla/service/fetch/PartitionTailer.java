@@ -19,6 +19,7 @@ import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
@@ -363,6 +364,8 @@ public final class PartitionTailer implements AutoCloseable {
       throw offsetBeyondEnd(offset, offsets.logEndOffset());
     }
     nextOffset = OptionalLong.of(position);
+    // A bounded read that an open transaction stops must not look complete.
+    boolean isBlocked = position >= offsets.lastStableOffset() && position < untilOffset.orElse(0);
     return Optional.of(
         new FetchResult(
             cluster.name(),
@@ -374,7 +377,7 @@ public final class PartitionTailer implements AutoCloseable {
             source.reader().epochBefore(topic.id(), request.partition(), position),
             offsets,
             source.isLeader(),
-            scan.summary()));
+            isBlocked ? new ScanSummary(scan.summary().errors(), true) : scan.summary()));
   }
 
   /** Reads the next batches, if any. Returns empty if the replica does not have the partition. */

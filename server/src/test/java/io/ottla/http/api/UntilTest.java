@@ -79,6 +79,7 @@ class UntilTest {
     "partition=all&from=200&until=latest,                  200 100 300 199 5 250 150 50",
     "key=k&from=100&until=200,                             105 100 199 150",
     "key=k&order=newest&from=100&until=200,                105 100 199 150",
+    "key=k&order=newest&from=200&until=latest,             200 300 250",
     "key=k&order=newest&until=100,                         99 5 50"
   })
   void everyFormatSelectsByTimestampAndEnds(String query, String values) {

@@ -47,7 +47,7 @@ public final class PollTopic {
    * @param key the stored key of the events to return, in publish order across partitions
    * @param isPlainTextKey whether the key was given as text that no schema can have encoded
    * @param order is {@code OLDEST} unless there is a key. With {@code NEWEST}, the read returns the
-   *     events before {@code from}, unless {@code until} is a time
+   *     events before {@code from}, unless there is an {@code until}
    */
   public record TopicRequest(
       Optional<String> cluster,
@@ -107,11 +107,17 @@ public final class PollTopic {
   }
 
   private TopicTailer open(TopicRequest request, boolean isStream) {
+    // Backwards, from is a lower bound with any until.
+    Optional<StartFrom> until =
+        request.order() == KeyOrder.NEWEST
+                && request.until().orElse(null) instanceof StartFrom.Latest
+            ? Optional.of(new StartFrom.At(Long.MAX_VALUE))
+            : request.until();
     ReadableTopic source =
         resolver
             .topic(request.cluster(), request.topic(), request.filter())
             .withKey(request.key())
-            .within(Optional.of(request.from()), request.until());
+            .within(Optional.of(request.from()), until);
     if (request.isPlainTextKey()) {
       TextKeys.validate(source.cluster(), source.topic(), "key");
     }
