@@ -63,6 +63,11 @@ report_elapsed_time() {
 run_maven() {
   export JAVA_HOME=$1
   export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED ${MAVEN_OPTS:-}"
+  # Maven keeps the jars of earlier versions, which would come first on the class path.
+  local module
+  for module in ${2//,/ }; do
+    rm -rf "${root:?}/$module/target/lib"
+  done
   (cd "$root" && mvn -B -pl "$2" -am -Dmaven.test.skip package) 2>&1 | report_progress "$3"
 }
 
