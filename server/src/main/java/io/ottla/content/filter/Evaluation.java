@@ -37,7 +37,7 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
   /** Returns a boolean or {@link #ERROR}. */
   private Object condition(CelExpr expression) {
     Object value = evaluate(expression);
-    if (value == NULL && !isStrict) {
+    if (NULL.equals(value) && !isStrict) {
       return false;
     }
     return value instanceof Boolean ? value : ERROR;
@@ -70,7 +70,7 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
     List<Object> values = new ArrayList<>();
     for (CelExpr expression : expressions) {
       values.add(evaluate(expression));
-      if (values.getLast() == ERROR) {
+      if (ERROR.equals(values.getLast())) {
         return Optional.empty();
       }
     }
@@ -79,7 +79,7 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
 
   private Object select(CelExpr.CelSelect selection) {
     Object parent = evaluate(selection.operand());
-    if (!selection.testOnly() || parent == ERROR) {
+    if (!selection.testOnly() || ERROR.equals(parent)) {
       return element(parent, selection.field());
     }
     if (parent instanceof Map<?, ?> map) {
@@ -89,13 +89,13 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
   }
 
   private Object element(Object parent, Object index) {
-    if (parent == ERROR) {
+    if (ERROR.equals(parent)) {
       return ERROR;
     }
     if (index instanceof String name) {
       return orMissing(parent instanceof Map<?, ?> map ? map.get(name) : null);
     }
-    if (index == NULL || !(parent instanceof List<?> list)) {
+    if (NULL.equals(index) || !(parent instanceof List<?> list)) {
       return orMissing(null);
     }
     if (index instanceof Long position) {
@@ -133,7 +133,7 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
       if (value.equals(decisive)) {
         return value;
       }
-      result = value == ERROR ? ERROR : result;
+      result = ERROR.equals(value) ? ERROR : result;
     }
     return result;
   }
@@ -151,7 +151,7 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
     boolean lacksValue =
         switch (function) {
           case "_==_", "_!=_" -> false;
-          case "@in" -> operands.getLast() == NULL;
+          case "@in" -> NULL.equals(operands.getLast());
           default -> operands.contains(NULL);
         };
     if (!lacksValue) {

@@ -75,8 +75,7 @@ final class JobMatcher {
       throws LeaderCallException {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     try {
-      return decoder.decodeForFilter(
-          record, filter.usesKey(), filter.usesValue(), evaluation::apply);
+      return decoder.decodeForFilter(record, filter.usesKey(), filter.usesValue(), evaluation);
     } finally {
       throttle.release();
     }

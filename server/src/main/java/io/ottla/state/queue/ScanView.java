@@ -41,7 +41,7 @@ public final class ScanView {
 
     /** Returns the fields without which a node of version 1.0 rejects these counts. */
     @JsonAnyGetter
-    private Map<String, Object> fieldsOfLevel1() {
+    Map<String, Object> fieldsOfLevel1() {
       return new TreeMap<>(
           Map.of("consecutive_errors", 0, "has_evaluated_any", true, "keeps_failing", false));
     }

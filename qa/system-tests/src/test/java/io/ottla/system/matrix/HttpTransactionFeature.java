@@ -74,13 +74,7 @@ final class HttpTransactionFeature extends Feature {
               this::cursorIsStale,
               this::recognizesRetries,
               this::commitsNextSequence);
-      case RESTORE ->
-          List.of(
-              this::keepsEvents,
-              this::leaseIsLost,
-              this::cursorIsStale,
-              this::recognizesRetries,
-              this::commitsNextSequence);
+      case RESTORE -> checksAfterTopicRestore();
       case RESTORE_CLUSTER -> checksAfterClusterRestore();
       case ADD_PARTITIONS, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(
@@ -112,6 +106,15 @@ final class HttpTransactionFeature extends Feature {
               this::commitsHeldLease,
               this::commitsNextSequence);
     };
+  }
+
+  private List<Executable> checksAfterTopicRestore() {
+    return List.of(
+        this::keepsEvents,
+        this::leaseIsLost,
+        this::cursorIsStale,
+        this::recognizesRetries,
+        this::commitsNextSequence);
   }
 
   private List<Executable> checksAfterClusterRestore() {
