@@ -78,8 +78,8 @@ public final class RestoreCommand extends BackupSubcommand {
   @Option(
       names = "--force",
       description =
-          "Proceed although damage hides later erasures by key, or a rewind discards unfinished jobs"
-              + " or could not be undone.")
+          "Proceed although damage hides later erasures by key, or a rewind discards unfinished"
+              + " jobs or could not be undone.")
   private @Nullable Boolean isForced;
 
   @Option(
@@ -286,7 +286,7 @@ public final class RestoreCommand extends BackupSubcommand {
       console()
           .printMessage(
               ("warning: %s delayed jobs are due at their original times in queues without their"
-                      + " progress, even if they were cancelled or rescheduled. Repeat those changes")
+                   + " progress, even if they were cancelled or rescheduled. Repeat those changes")
                   .formatted(restored.scheduledEvents()));
     }
   }

@@ -55,9 +55,9 @@ public enum ProblemKind {
       "Delete events, shorten the retention of the largest topics, or enlarge the disk."),
   HOLDING_EVENTS(
       Severity.WARNING,
-      "Retention waits for its jobs, so its topics grow. Let it finish them, cancel them and discard"
-          + " its dead letters, or delete it if it is no longer used. If jobs are meant to wait this"
-          + " long, raise the retention."),
+      "Retention waits for its jobs, so its topics grow. Let it finish them, cancel them and"
+          + " discard its dead letters, or delete it if it is no longer used. If jobs are meant to"
+          + " wait this long, raise the retention."),
   REPLICA_LAGGING(
       Severity.WARNING, "If it does not catch up, check the disk and the network of its node."),
   LIMIT_NEAR(Severity.WARNING, "Raise the server's memory, or delete what is unused."),
