@@ -18,8 +18,8 @@ import java.util.List;
  * request. As in {@link QueueLosses}, a concurrent publish is not counted. Not thread-safe.
  *
  * <p>A job in flight counts, because it would not be retried. A dead letter does not, because the
- * filter judges it only when it is redriven. Nor does a job on which the filter fails, which
- * becomes a dead letter.
+ * filter judges it only when it is redriven. A job on which the filter fails counts, because it
+ * would lose its due time and its turn as a dead letter.
  */
 public final class FilteredJobs {
   private final Filter filter;
@@ -101,7 +101,7 @@ public final class FilteredJobs {
   private boolean add(JobSearch.Match match) throws IOException {
     QueueEvent event = match.job().map(Job::event).orElse(null);
     if (event != null
-        && matcher.excludes(filter, event.partition().topic().name(), event.record())) {
+        && !matcher.matchesDecoded(filter, event.partition().topic().name(), event.record())) {
       count++;
     }
     return true;

@@ -56,18 +56,11 @@ final class JobMatcher {
   /** Like {@link #matches}, but false if the match depends on a part that cannot be decoded. */
   boolean matchesDecoded(Filter filter, String topic, StoredRecord record)
       throws LeaderCallException {
-    return verdictOfDecoded(filter, topic, record) == Verdict.MATCH;
-  }
-
-  /** Returns whether a scan would pass over a record, and neither admit nor dead-letter it. */
-  boolean excludes(Filter filter, String topic, StoredRecord record) throws LeaderCallException {
-    return verdictOfDecoded(filter, topic, record) == Verdict.NO_MATCH;
-  }
-
-  private Verdict verdictOfDecoded(Filter filter, String topic, StoredRecord record)
-      throws LeaderCallException {
     return verdict(
-        filter, record, event -> filter.evaluateWithoutUndecodable(new EventContent(topic, event)));
+            filter,
+            record,
+            event -> filter.evaluateWithoutUndecodable(new EventContent(topic, event)))
+        == Verdict.MATCH;
   }
 
   private Verdict verdict(

@@ -60,12 +60,14 @@ class FailingFiltersTest {
   }
 
   @Test
-  void scheduledJobOnWhichAFirstFilterFailsBecomesADeadLetter() {
+  void scheduledJobOnWhichAFirstFilterFailsBecomesADeadLetterOnlyByForce() {
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
     queue.publish("{'value':{'mag':1},'delay_ms':3600000},{'value':{'mag':2}}");
     queue.settleNext("accept");
 
-    changeFilter("size(value.mag) > 0");
+    String change = "{'filter':'size(value.mag) > 0'}";
+    queue.send("PATCH", "/queue/$", change).problem(409, "data_loss_not_allowed");
+    queue.send("PATCH", "/queue/$?force=true", change).ok(200);
 
     queue.awaitFields("status=dead_letters dead=1 filter_errors=1 filtered=0");
     changeFilter("value.mag > 0");

@@ -118,7 +118,7 @@ class FilterChangesTest {
     queue.publish("{'value':2},{'value':0},{'value':3}");
     queue.settleNext("reject");
 
-    for (String filter : List.of("value > 2", "value > 0", "value.startsWith(\\'a\\')", "")) {
+    for (String filter : List.of("value > 2", "value > 0", "")) {
       queue.send("PATCH", "/queue/$", "{'filter':'" + filter + "'}").ok(200);
     }
   }

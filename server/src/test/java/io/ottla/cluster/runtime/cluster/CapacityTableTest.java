@@ -103,7 +103,8 @@ class CapacityTableTest {
             server -> server.transactionKeys() / WINDOW_SECONDS)
         + inAllGroups("jobs in flight, taken one at a time", QueueCapacity::jobsInFlight)
         + inAllGroups(
-            "jobs that [wait for a retry](queues-reference.md#limits)", QueueCapacity::retryingJobs)
+            "jobs that [wait for a retry, and dead letters](queues-reference.md#limits)",
+            QueueCapacity::retryingJobs)
         + inAllGroups("delayed events", QueueCapacity::delayedEvents);
   }
 
