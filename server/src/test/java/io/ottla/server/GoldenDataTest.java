@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import static io.ottla.service.monitoring.ProblemAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -89,7 +90,7 @@ class GoldenDataTest {
         .setFeatureLevel(FeatureLevel.V1_0);
 
     try (var server = start("--backup-interval=1s")) {
-      assertThat(problemCodes(server)).contains("feature_level_low");
+      assertProblem("feature_level_low", problemCodes(server));
       assertThat(server.restore("{'take_over':true}").expect(422).toString())
           .contains("ottla feature upgrade");
 

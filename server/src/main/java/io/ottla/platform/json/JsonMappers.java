@@ -13,6 +13,9 @@ public final class JsonMappers {
   /** The id with which {@code @JacksonInject} lets a boolean field be absent, and then false. */
   public static final String FALSE_IF_ABSENT = "false_if_absent";
 
+  /** The id of an injected feature level, which is 1 unless the reader supplies another. */
+  public static final String FEATURE_LEVEL = "feature_level";
+
   private JsonMappers() {}
 
   /**
@@ -25,7 +28,8 @@ public final class JsonMappers {
 
   private static JsonMapper.Builder forRecords(JsonFactory factory) {
     return JsonMapper.builder(factory)
-        .injectableValues(new InjectableValues.Std().addValue(FALSE_IF_ABSENT, false))
+        .injectableValues(
+            new InjectableValues.Std().addValue(FALSE_IF_ABSENT, false).addValue(FEATURE_LEVEL, 1))
         .enable(MapperFeature.INFER_RECORD_GETTERS_FROM_COMPONENTS_ONLY);
   }
 

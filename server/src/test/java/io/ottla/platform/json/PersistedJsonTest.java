@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import tools.jackson.databind.InjectableValues;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -65,7 +64,6 @@ class PersistedJsonTest {
   @Test
   void everyPersistedTypeHasExplicitNamesAndAGoldenSample() throws Exception {
     List<String> samples = new ArrayList<>();
-    var header = new InjectableValues.Std().addValue("level", 1);
     for (Class<?> type : persistedTypes()) {
       if (type.isEnum()) {
         boolean hasJsonValue =
@@ -82,7 +80,7 @@ class PersistedJsonTest {
         byte[] bytes = JsonWithBuffers.write(JSON.writer(), new byte[0], sample);
         assertThat(
                 JsonWithBuffers.read(
-                    JSON.readerFor(declaredType(type)).with(header), ByteBuffer.wrap(bytes), true))
+                    JSON.readerFor(declaredType(type)), ByteBuffer.wrap(bytes), true))
             .isEqualTo(sample);
         samples.add(new String(bytes, Integer.BYTES, bytes.length - Integer.BYTES, UTF_8));
       } else if (type.isInterface() && type.isSealed()) {

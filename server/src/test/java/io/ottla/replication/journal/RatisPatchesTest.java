@@ -3,6 +3,7 @@ package io.ottla.replication.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.disk.BrokerLeakCheck;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -177,6 +178,8 @@ class RatisPatchesTest {
       commitConfigurationThatCannotBeStored(replica);
 
       await().until(() -> !replica.division.getInfo().isAlive());
+      // It releases its directory later, on its own thread.
+      await().until(() -> BrokerLeakCheck.runningReplicas(directory).isEmpty());
     }
   }
 

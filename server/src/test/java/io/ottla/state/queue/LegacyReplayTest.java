@@ -7,6 +7,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,15 +37,16 @@ class LegacyReplayTest {
   private JobFixture queue;
   private Random random;
   private ScanRules rules;
+  private long lastLease;
 
   @ParameterizedTest
   @CsvSource({
-    "0, 2303630010",
-    "1, 2938422927",
-    "2, 722509196",
-    "3, 3357372978",
-    "4, 1649779547",
-    "5, 1605114785"
+    "0, 140097700",
+    "1, 1492596443",
+    "2, 2095925805",
+    "3, 706065727",
+    "4, 3500206292",
+    "5, 232137778"
   })
   void commandsOfLevel1GiveTheCheckpointsOfTheFirstRelease(int seed, long checksum) {
     random = new Random(seed);
@@ -84,8 +86,16 @@ class LegacyReplayTest {
       case 11, 12, 13, 14 ->
           queue.query(view -> Optional.ofNullable(view.state.scan)).ifPresent(this::scan);
       case 15, 16, 17 -> acknowledge();
-      default -> held.addAll(queue.take(1 + random.nextInt(40)).delivered());
+      default -> take();
     }
+  }
+
+  /** Checkpoints contain the id of a take, so it must not depend on other tests. */
+  private void take() {
+    int maxEvents = 1 + random.nextInt(40);
+    var take =
+        new AckAndTake(queue.rules, ++lastLease, maxEvents, TakeMode.NEW, false, List.of(), 1);
+    held.addAll(queue.ackAndTake(take).delivered());
   }
 
   private void publish(int delayMs) {

@@ -36,9 +36,6 @@ import tools.jackson.databind.module.SimpleModule;
  * references. A snapshot is only found through one.
  */
 final class ArchiveJson {
-  /** The name under which a record is given the level of its header. */
-  static final String LEVEL = "level";
-
   private static final int HEADER_BYTES = header(ByteBuffer.allocate(0)).length;
   private static final Pattern BODY_START =
       Pattern.compile("\"version\":(\\d{1,9}),\"level\":(\\d{1,9}),\"content\":");
@@ -105,7 +102,7 @@ final class ArchiveJson {
         new StrictParser(JSON.createParser(bytes, HEADER_BYTES + start.end(), contentBytes))) {
       T content =
           JSON.readerFor(type)
-              .with(new InjectableValues.Std().addValue(LEVEL, level))
+              .with(new InjectableValues.Std().addValue(JsonMappers.FEATURE_LEVEL, level))
               .readValue(parser);
       if (content == null) {
         throw new DamagedArchiveException(key, "has no content");

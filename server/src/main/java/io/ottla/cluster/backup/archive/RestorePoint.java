@@ -5,6 +5,7 @@ import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 import com.fasterxml.jackson.annotation.JacksonInject;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonProperty.Access;
+import io.ottla.platform.json.JsonMappers;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.time.Instant;
 import java.util.List;
@@ -31,7 +32,7 @@ import java.util.UUID;
  * @param groups group k is at index k, so the metadata group is first
  * @param wal the entries since the parent, in journal order for each group
  * @param level the feature level that its content may need. {@link ArchiveJson} stores it in the
- *     header
+ *     header, and it is not sent to other nodes
  */
 public record RestorePoint(
     @JsonProperty("number") long number,
@@ -46,8 +47,8 @@ public record RestorePoint(
     @JsonProperty("counters") Counters counters,
     @JsonProperty("groups") List<GroupCut> groups,
     @JsonProperty("wal") List<WalObject> wal,
-    @JacksonInject(ArchiveJson.LEVEL)
-        @JsonProperty(value = ArchiveJson.LEVEL, access = Access.WRITE_ONLY)
+    @JacksonInject(JsonMappers.FEATURE_LEVEL)
+        @JsonProperty(value = "level", access = Access.WRITE_ONLY)
         int level) {
   public RestorePoint {
     if (groups.size() > ClusterIdentity.MAX_BROKERS + 1) {
