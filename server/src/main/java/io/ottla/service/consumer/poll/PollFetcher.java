@@ -314,16 +314,21 @@ final class PollFetcher {
     }
   }
 
-  /** Fails a response that is empty although one of these partitions could not be read. */
-  void failIfUnread(List<TopicPartition> partitions) {
-    if (!hasResult()) {
-      readError =
-          callError.or(() ->
-              partitions.stream()
-                  .filter(partition -> leader(partition).isEmpty())
-                  .findFirst()
-                  .map(partition -> CoordinatorErrors.unreadable(cluster, partition)));
+  /** Returns why one of these partitions could not be read, if the response is still empty. */
+  Optional<ServiceError> unreadError(List<TopicPartition> partitions) {
+    if (hasResult()) {
+      return Optional.empty();
     }
+    return callError.or(() ->
+        partitions.stream()
+            .filter(partition -> leader(partition).isEmpty())
+            .findFirst()
+            .map(partition -> CoordinatorErrors.unreadable(cluster, partition)));
+  }
+
+  /** Makes the response fail with the {@link #unreadError}, if there is one. */
+  void failIfUnread(List<TopicPartition> partitions) {
+    unreadError(partitions).ifPresent(error -> readError = Optional.of(error));
   }
 
   /**

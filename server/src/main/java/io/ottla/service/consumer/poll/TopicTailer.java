@@ -140,7 +140,7 @@ public final class TopicTailer implements AutoCloseable {
 
   /**
    * Like {@link #next}, for the only read of a poll. An empty page means that the topic has no more
-   * events, so it fails instead if a partition is unavailable.
+   * events, so it waits for an election, and fails if a partition remains unavailable.
    *
    * <p>A long poll reads before it registers for wakeups, because a registration makes this node
    * request change notices from remote leaders.
@@ -157,6 +157,12 @@ public final class TopicTailer implements AutoCloseable {
     }
     List<PartitionRecords> records =
         awaitRecords(limits.maxWait().minusNanos(System.nanoTime() - startNanos));
+    while (!cancelled
+        && fetcher.unreadError(partitions).isPresent()
+        && System.nanoTime() - startNanos < cluster.leaderTimeout().toNanos()) {
+      backOff();
+      records = awaitRecords(Duration.ZERO);
+    }
     fetcher.failIfUnread(partitions);
     return deliver(records);
   }
