@@ -103,14 +103,14 @@ class BucketDamageTest {
           request -> request.operation() == Operation.GET && request.key().contains(name));
       topic.read("offset=10").problem(503, "bucket_unavailable");
 
-      for (Api.Response refusal :
+      for (Api.Response response :
           List.of(
               backUp(api, "\"accept_loss\":true"),
               backUp(api, "\"accept_loss\":true,\"take_over\":true"),
               backUp(api, "\"to\":\"%s\"".formatted(scratch)),
               api.restore("topics=t&as=copy&accept_loss=true", "{}"),
               api.restore("topics=t&as=copy", "{}"))) {
-        assertThat(refusal.problem(503, "bucket_unavailable").required("detail").asString())
+        assertThat(response.problem(503, "bucket_unavailable").required("detail").asString())
             .contains("injected fault")
             .doesNotContain("accept_loss");
       }
