@@ -263,6 +263,7 @@ final class Wiring {
                 Clock.systemUTC(),
                 settings,
                 NodeJoin.diskReserve(configuration),
+                securitySetup.security().authenticators().nameReservations(),
                 configuration.get(Settings.DEV),
                 configuration.get(Settings.SAFE_MODE)),
             () -> onDirectoriesLocked(configuration, http, securitySetup, crashes, isStopping));

@@ -225,6 +225,7 @@ final class ClusterProvisioner {
             mode.peers(),
             this::restores,
             this::featureLevel,
+            config.nameReservations(),
             config.safeMode(mode.nodes()),
             mode::newClusterMode),
         scrubThrottler,

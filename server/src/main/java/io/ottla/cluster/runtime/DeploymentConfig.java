@@ -6,6 +6,7 @@ import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.disk.Disk;
+import io.ottla.security.authorization.NameReservations;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -27,6 +28,7 @@ public record DeploymentConfig(
     InstantSource clock,
     BrokerSettings settings,
     DiskReserve reserve,
+    NameReservations nameReservations,
     boolean isDev,
     boolean isSafeMode) {
   /** Returns which servers are in safe mode, given the other nodes if there are any. */

@@ -1,10 +1,12 @@
 package io.ottla.security.authentication;
 
 import io.ottla.platform.result.ServiceException;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Authenticates clients by one kind of credentials. Implementations must be thread-safe. */
 public interface Authenticator {
@@ -61,6 +63,11 @@ public interface Authenticator {
    * @param isPartial whether cached keys still verify most credentials
    */
   record Outage(String reason, boolean isPartial) {}
+
+  /** Returns all permissions that a client can currently obtain here. Does not block. */
+  default Stream<Permissions> issuedPermissions() {
+    return Stream.empty();
+  }
 
   /** Returns the current outages. Does not block. */
   default List<Outage> outages() {

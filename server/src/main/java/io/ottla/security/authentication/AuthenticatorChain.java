@@ -2,10 +2,12 @@ package io.ottla.security.authentication;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.security.scram.ScramMechanism;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Authenticates clients by trying each configured {@link Authenticator} in order, or by their TLS
@@ -47,6 +49,14 @@ public final class AuthenticatorChain {
   /** Returns whether authentication is disabled. */
   public boolean isOpen() {
     return authenticators.isEmpty() && certificates.isEmpty();
+  }
+
+  /** Returns the names that the grants of any credentials reserve. */
+  public NameReservations nameReservations() {
+    return new NameReservations(() ->
+        Stream.concat(
+            authenticators.stream().flatMap(Authenticator::issuedPermissions),
+            certificates.stream().flatMap(ClientCertificates::issuedPermissions)));
   }
 
   /** Returns what an operator must correct. */

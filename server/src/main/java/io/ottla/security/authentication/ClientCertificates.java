@@ -81,6 +81,10 @@ public final class ClientCertificates {
     }
   }
 
+  Stream<Permissions> issuedPermissions() {
+    return permissionsByName.values().stream();
+  }
+
   /**
    * Authenticates a client by its certificate.
    *

@@ -275,8 +275,7 @@ public record Permissions(
   public boolean allowsNewQueue(String cluster, String name) {
     return roleAllows(Action.OPERATE)
         || grants.stream()
-            .filter(grant ->
-                grant.matchesGroup(name) && !grant.group().equals(Optional.of(NamePattern.ANY)))
+            .filter(grant -> grant.namesGroup(name))
             .anyMatch(
                 grant -> grant.covers(Action.CONSUME, Optional.of(cluster), Optional.empty()));
   }

@@ -30,6 +30,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,6 +84,12 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
   /** Starts a thread for each provider, which keeps its keys current. Call it at most once. */
   public void start() {
     refreshTasks.forEach(task -> task.start(Thread.ofVirtual()));
+  }
+
+  @Override
+  public Stream<Permissions> issuedPermissions() {
+    return providers.stream()
+        .flatMap(provider -> provider.config().permissions().values().stream());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -25,6 +27,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -281,6 +284,14 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   private static Principal toPrincipal(Token token) {
     return new Principal(
         token.name(), token.permissions(), token.limits(), token.id(), Authentication.TOKEN);
+  }
+
+  @Override
+  public Stream<Permissions> issuedPermissions() {
+    Instant now = clock.instant();
+    return tokensById().values().stream()
+        .filter(token -> !token.isExpired(now))
+        .map(Token::permissions);
   }
 
   @Override

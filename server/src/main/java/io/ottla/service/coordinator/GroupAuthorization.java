@@ -10,6 +10,7 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.Member;
@@ -24,8 +25,9 @@ import java.util.function.Supplier;
 /**
  * Authorizes one action of a principal in one consumer group or queue, for all protocols. A grant
  * with a group pattern depends only on the name. Any other applies if the principal has created the
- * group, or if the name is unused. The implicit group of a standalone consumer is not subject to
- * patterns, and belongs to that consumer's owner. Thread-safe.
+ * group, or if the name is unused and not {@linkplain NameReservations reserved}. The implicit
+ * group of a standalone consumer is not subject to patterns, and belongs to that consumer's owner.
+ * Thread-safe.
  *
  * @param owner returns empty if the name is unused. It may block and throw a retriable error, so it
  *     is called only if the result depends on it
@@ -56,6 +58,12 @@ public record GroupAuthorization(
         cluster,
         group.name(),
         () -> group.isEmpty() ? Optional.empty() : Optional.of(group.owner()));
+  }
+
+  /** Authorizes as if the principal owned the name, for a check before the lookup. Never blocks. */
+  public static GroupAuthorization ifOwned(
+      AuthorizationContext context, ServingCluster cluster, String name) {
+    return new GroupAuthorization(context, cluster, name, () -> Optional.of(context.owner()));
   }
 
   /** Authorizes in a queue or webhook. Never blocks. */
@@ -114,7 +122,14 @@ public record GroupAuthorization(
   private boolean allows(Optional<String> topic) {
     return context
         .permissions()
-        .allowsInGroup(context.action(), cluster.name(), topic, name, owner);
+        .allowsInGroup(context.action(), cluster.name(), topic, name, this::ownerOfName);
+  }
+
+  private Optional<Owner> ownerOfName() {
+    return owner
+        .get()
+        .or(() ->
+            cluster.nameReservations().ownerOfGroup(cluster.name(), name, context.permissions()));
   }
 
   /** Returns a copy of the member without the topics on which the action is denied. */

@@ -39,7 +39,7 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
   private boolean mayKnowExistence(String name) {
     return context.permissions().allowsEverywhere(Action.DESCRIBE)
         || context.permissions().allowsNewQueue(cluster.name(), name)
-        || forName(Action.MANAGE_WEBHOOK, name).isAllowed();
+        || mayCreateWebhook(name);
   }
 
   private String remedy(String name) {
@@ -50,12 +50,13 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
   }
 
   /**
-   * Throws {@code FORBIDDEN} unless the grants cover the name and the topics, if it were unused.
+   * Throws {@code FORBIDDEN} unless the grants cover the name and the topics, if it were the
+   * principal's.
    */
   void checkName(String name, List<String> topics) {
-    GroupAuthorization unused = forName(context.action(), name);
-    unused.check();
-    unused.checkTopics(topics);
+    var owned = GroupAuthorization.ifOwned(context, cluster, name);
+    owned.check();
+    owned.checkTopics(topics);
   }
 
   /**
@@ -91,7 +92,7 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
   /** Checks that a queue with this name may be created. Its topics are authorized separately. */
   void checkCreate(String name) {
     if (context.action() == Action.MANAGE_WEBHOOK) {
-      if (!forName(Action.MANAGE_WEBHOOK, name).isAllowed()) {
+      if (!mayCreateWebhook(name)) {
         throw webhookForbidden(name);
       }
     } else if (!context.permissions().allowsNewQueue(cluster.name(), name)) {
@@ -165,9 +166,9 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
         new AuthorizationContext(context.permissions(), action), cluster, queue);
   }
 
-  private GroupAuthorization forName(Action action, String name) {
-    return new GroupAuthorization(
-        new AuthorizationContext(context.permissions(), action), cluster, name, Optional::empty);
+  private boolean mayCreateWebhook(String name) {
+    var managing = new AuthorizationContext(context.permissions(), Action.MANAGE_WEBHOOK);
+    return new GroupAuthorization(managing, cluster, name, Optional::empty).isAllowed();
   }
 
   private static ServiceException webhookForbidden(String name) {

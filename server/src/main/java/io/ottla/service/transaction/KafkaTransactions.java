@@ -262,7 +262,13 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
     }
     TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
     Supplier<Optional<Owner>> owner =
-        () -> knownOwner.or(() -> coordinator.findOwner(transactionalId));
+        () ->
+            knownOwner
+                .or(() -> coordinator.findOwner(transactionalId))
+                .or(() ->
+                    cluster
+                        .nameReservations()
+                        .ownerOfTransactionalId(cluster.name(), transactionalId, permissions));
     if (!permissions.allowsTransactionalId(cluster.name(), transactionalId, owner)) {
       throw new ServiceException(
           ErrorCode.FORBIDDEN,

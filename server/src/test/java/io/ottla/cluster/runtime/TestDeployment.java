@@ -15,6 +15,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.api.TestReplicationSettings;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Readiness;
@@ -67,6 +68,20 @@ public final class TestDeployment implements AutoCloseable {
     return config(new SystemDisk(), dataDirectories);
   }
 
+  public static DeploymentConfig config(NameReservations reservations, Path dataDirectory) {
+    DeploymentConfig plain = config(dataDirectory);
+    return new DeploymentConfig(
+        plain.dataDirectories(),
+        plain.address(),
+        plain.disk(),
+        plain.clock(),
+        plain.settings(),
+        plain.reserve(),
+        reservations,
+        plain.isDev(),
+        plain.isSafeMode());
+  }
+
   public static DeploymentConfig config(Disk disk, Path... dataDirectories) {
     return config(disk, InstantSource.system(), settings(), dataDirectories);
   }
@@ -101,6 +116,7 @@ public final class TestDeployment implements AutoCloseable {
         clock,
         settings,
         reserve,
+        NameReservations.NONE,
         /* isDev= */ false,
         /* isSafeMode= */ false);
   }

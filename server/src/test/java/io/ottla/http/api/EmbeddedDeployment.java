@@ -17,6 +17,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
@@ -184,6 +185,7 @@ final class EmbeddedDeployment implements AutoCloseable {
                 InstantSource.system(),
                 settings,
                 DiskReserve.automatic(),
+                NameReservations.NONE,
                 /* isDev= */ false,
                 /* isSafeMode= */ true),
             Optional::empty),

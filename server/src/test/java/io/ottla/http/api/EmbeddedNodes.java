@@ -22,6 +22,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.service.Services;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
@@ -76,6 +77,7 @@ final class EmbeddedNodes implements AutoCloseable {
                   clock,
                   settings,
                   DiskReserve.automatic(),
+                  NameReservations.NONE,
                   /* isDev= */ false,
                   nodes.isSafeMode),
               () ->

@@ -5,6 +5,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.content.filter.Filter;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.TopicRequest;
@@ -31,7 +32,11 @@ final class KafkaClusterFixture implements AutoCloseable {
   private final Services services;
 
   KafkaClusterFixture(Path directory) throws IOException {
-    deployment = Deployment.open(TestDeployment.config(directory), Optional::empty);
+    this(directory, NameReservations.NONE);
+  }
+
+  KafkaClusterFixture(Path directory, NameReservations reservations) throws IOException {
+    deployment = Deployment.open(TestDeployment.config(reservations, directory), Optional::empty);
     services =
         Services.of(
             deployment,

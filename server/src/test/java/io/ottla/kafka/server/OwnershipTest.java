@@ -222,6 +222,23 @@ class OwnershipTest {
   }
 
   @Test
+  void grantWithoutPatternCannotTakeANameThatAnotherGrantReserves() throws Exception {
+    String reset = "POST /offset {'group':'team-new','topic':'orders','to':'latest'}";
+    String webhook = "POST /webhook {'name':'%s','topics':['extra'],'url':'https://8.8.8.8/'}";
+
+    assertNeedsGrant("clerk", reset, "consume:orders@team-new");
+    assertNeedsGrant("clerk", "GET /events?topic=orders&group=team-new", "consume:orders@team-new");
+    assertForbidden("plain", "POST /consumer {'topics':['orders'],'group':'customer-new'}");
+    assertForbidden("plain", webhook.formatted("customer-new"));
+    assertForbidden("plain", webhook.formatted("team-new"));
+    assertThat(server.kafkaError("plain", 4, producer("bob-new", -1).initTransactions()))
+        .isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+
+    server.ok("reader", reset);
+    server.ok("plain", "POST /consumer {'topics':['orders'],'group':'bob-new'}");
+  }
+
+  @Test
   void grantWithoutPatternReachesOnlyOwnQueues() throws Exception {
     server.ok("ada", "POST /queue {'name':'team-invoices','topics':['orders']}");
     String take = "POST /queue/team-invoices/take {'wait_ms':0}";

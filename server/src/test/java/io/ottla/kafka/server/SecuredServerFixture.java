@@ -30,6 +30,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -61,6 +62,12 @@ public final class SecuredServerFixture implements AutoCloseable {
     }
 
     @Override
+    public Stream<Permissions> issuedPermissions() {
+      return permissionsByName.keySet().stream()
+          .map(name -> authenticate(name).orElseThrow().permissions());
+    }
+
+    @Override
     public boolean isValid(Principal principal) {
       return true;
     }
@@ -80,7 +87,7 @@ public final class SecuredServerFixture implements AutoCloseable {
         new Tokens(
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),
             InstantSource.system());
-    cluster = new KafkaClusterFixture(directory.resolve("data"));
+    cluster = new KafkaClusterFixture(directory.resolve("data"), authenticators.nameReservations());
     kafka =
         KafkaServer.start(
             new KafkaServer.Config(

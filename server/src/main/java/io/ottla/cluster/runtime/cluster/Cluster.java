@@ -34,6 +34,7 @@ import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.WriteFence;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
@@ -312,6 +313,11 @@ public final class Cluster implements ServingCluster {
   @Override
   public List<Rollback> rollbacks() {
     return mode.rollbacks();
+  }
+
+  @Override
+  public NameReservations nameReservations() {
+    return context.nameReservations();
   }
 
   @Override

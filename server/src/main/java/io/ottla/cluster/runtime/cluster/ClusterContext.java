@@ -8,6 +8,7 @@ import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
+import io.ottla.security.authorization.NameReservations;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.storage.segment.SegmentCache;
 import java.util.function.BiFunction;
@@ -37,5 +38,6 @@ public record ClusterContext(
     PeerQueries peers,
     Supplier<RestoreLog> restores,
     IntSupplier featureLevel,
+    NameReservations nameReservations,
     SafeMode safeMode,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

@@ -99,7 +99,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
     AuthorizationContext authorization =
         new AuthorizationContext(call.client().principal().permissions(), Action.DESCRIBE);
     // The coordinator checks the owner with each request.
-    if (!new GroupAuthorization(authorization, cluster, group, Optional::empty).isAllowed()) {
+    if (!GroupAuthorization.ifOwned(authorization, cluster, group).isAllowed()) {
       return errorResult(
           group, Errors.GROUP_AUTHORIZATION_FAILED, "not authorized to access this group");
     }
