@@ -71,6 +71,14 @@ class IncomingWebhookStateTest {
             metadata.view().appliedIndex() + 1, 1, 1_000, MetadataCodec.encode(command)));
   }
 
+  @Test
+  void bodyHashThatWasStoredAsADefaultMergesNoEvents() {
+    IncomingWebhook stored = webhook("hook", 1).orElseThrow();
+
+    assertThat(stored.mapping().idFrom()).isEmpty();
+    assertThat(stored.mapping().keepHeaders()).containsExactly("x-github-event");
+  }
+
   /** Version 0 stands for no webhook. */
   private static Optional<IncomingWebhook> webhook(String name, int version) {
     return Optional.of(
@@ -85,7 +93,8 @@ class IncomingWebhookStateTest {
                 new IncomingWebhook.Secrets("new-secret", Optional.of("old-secret"), 5),
                 1000,
                 new IncomingWebhook.Mapping(
-                    Optional.of("body:sha256"), Optional.empty(), List.of("x-github-event"))))
+                    Optional.of("body:sha256"), Optional.empty(), List.of("x-github-event")),
+                /* isBodyHashChosen= */ false))
         .filter(_ -> version > 0);
   }
 }

@@ -4,6 +4,7 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.AuthorizedTopicResolver;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -130,12 +131,22 @@ public final class IncomingWebhooks {
   }
 
   /** Validates and returns the new or updated webhook that a view would have. Changes nothing. */
-  public IncomingWebhook preview(ClusterView view, String name, IncomingWebhookUpdate update) {
+  public IncomingWebhook preview(
+      ClusterView view, int featureLevel, String name, IncomingWebhookUpdate update) {
     Optional<IncomingWebhook> before = view.incomingWebhook(name);
     IncomingWebhook after =
         before.isPresent()
             ? update.applyTo(before.get(), clock.millis())
             : update.create(name, clock.millis());
+    if (after.isBodyHashChosen() && featureLevel < FeatureLevel.V2_0) {
+      throw ServiceError.of(
+              ErrorCode.INVALID_FEATURE_LEVEL,
+              "id_from body:sha256 merges different events with equal bodies, and with this"
+                  + " verification requires feature level 2: remove it, or run ottla feature"
+                  + " upgrade")
+          .inField("id_from")
+          .exception();
+    }
     String topic = after.topic();
     if (Names.isInternal(topic)) {
       throw ServiceError.of(ErrorCode.INTERNAL_TOPIC, "topic " + topic + " cannot be written to")
@@ -172,7 +183,7 @@ public final class IncomingWebhooks {
           throw new ServiceException(
               ErrorCode.INCOMING_WEBHOOK_EXISTS, "incoming webhook " + name + " already exists");
         }
-        IncomingWebhook webhook = preview(view, name, update);
+        IncomingWebhook webhook = preview(view, cluster.featureLevel(), name, update);
         if (tryStore(cluster, view, webhook, audit)) {
           return new WebhookRef(cluster, webhook);
         }
@@ -198,7 +209,7 @@ public final class IncomingWebhooks {
         String topic = view.incomingWebhook(name).orElseThrow(() -> notFound(name)).topic();
         var added = update.topic().filter(other -> !other.equals(topic)).stream();
         resolver.requireSameTopics(clusterName, cluster, added);
-        IncomingWebhook webhook = preview(view, name, update);
+        IncomingWebhook webhook = preview(view, cluster.featureLevel(), name, update);
         if (tryStore(cluster, view, webhook, audit)) {
           return new WebhookRef(cluster, webhook);
         }

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Tests resends while a cluster may still have nodes of version 1.0. */
-class ResendsBelowLevelTwoTest {
+/** Tests what needs feature level 2, while a cluster may still have nodes of version 1.0. */
+class BelowLevelTwoTest {
   @Test
-  void onlyWhatNeedsNoPlanIsResentUntilTheLevelIsRaised(@TempDir Path data) throws IOException {
+  void onlyWhatAllNodesUnderstandIsAcceptedUntilTheLevelIsRaised(@TempDir Path data) throws IOException {
     var disk = new SystemDisk();
     var files = DeploymentFiles.open(disk, List.of(data), new ClusterFiles(disk, List.of(data)));
     files.setFeatureLevel(FeatureLevel.V1_0);
@@ -38,8 +38,13 @@ class ResendsBelowLevelTwoTest {
       JsonNode named = post(api, "/queue/w/resend", "{'offset':0}").ok(200);
       assertThat(named.get("pending").asInt()).isOne();
 
+      String merging =
+          "{'name':'i','topic':'t','verification':'github','secret':'0123456789abcdef','id_from':'body:sha256'}";
+      assertNeedsUpgrade(post(api, "/incoming-webhook", merging));
+
       deployment.deployment().raiseFeatureLevel(FeatureLevel.V2_0);
 
+      post(api, "/incoming-webhook", merging).ok(201);
       JsonNode planned = post(api, "/queue/q/resend", "{'since':0}").ok(200);
       assertThat(planned.get("cancelled").asInt()).isOne();
     }
