@@ -96,7 +96,7 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       explanation = "was discarded or has expired: to run it again, use another id";
     } else if (isRetry) {
       explanation =
-          "was cancelled, and this event is a retry: to replace the job, send another timestamp";
+          "was cancelled, and this event is a retry: to replace the job, send a later timestamp";
     } else {
       explanation =
           "was cancelled in one queue, but another queue still has it: cancel it there too, or use"

@@ -217,7 +217,8 @@ final class IdDedupSender {
         original.jobLoss() == IdWindow.JobLoss.CANCELLED && !replacesCancelledJobs;
     if (original.jobLoss() != IdWindow.JobLoss.NONE && !staysCancelled) {
       String id = Objects.requireNonNull(pending.event.id());
-      boolean isRetry = pending.fingerprint.isRetryOf(original);
+      boolean isRetry =
+          pending.fingerprint.isRetryOf(original) || pending.fingerprint.shortlyPrecedes(original);
       pending.partition.failure =
           new Failed(pending.partition.number, errors.jobLost(id, original.jobLoss(), isRetry));
       return;

@@ -81,13 +81,20 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
     duplicates.forEach((index, original) -> {
       boolean replacesJob =
           original.jobLoss() == JobLoss.CANCELLED
-              && !events.get(index).isRetryOf(original)
+              && !isRetry(partition, events.get(index), original)
               && !queues.partitionJobs().isUnfinished(keyOf(partition), original.offset());
       if (!replacesJob && original.jobLoss() != JobLoss.EVENT_LOST) {
         remaining.put(index, original);
       }
     });
     return remaining;
+  }
+
+  /** The commands of feature level 1 must keep their results. */
+  private boolean isRetry(PartitionId partition, Fingerprint event, IdEntry original) {
+    return event.isRetryOf(original)
+        || (event.shortlyPrecedes(original)
+            && queues.partitionJobs().hasUpgradedQueue(keyOf(partition)));
   }
 
   private static PartitionId partitionOf(QueueKey key) {

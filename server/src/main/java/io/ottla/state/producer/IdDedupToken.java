@@ -44,6 +44,9 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
     /** The hash of an event without an id. */
     public static final long NO_ID = 0;
 
+    /** More than the deadline of the libraries' retries. */
+    private static final long MAX_RETRY_DELAY_MS = 300_000;
+
     private static final int TIME_BITS = 43;
     private static final long TIME_MASK = (1L << TIME_BITS) - 1;
 
@@ -74,6 +77,30 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
       return timestampMs < 0
           ? timestampMs >> TIME_BITS == original.timestampMs() >> TIME_BITS
           : timestampMs == original.timestampMs();
+    }
+
+    /**
+     * Returns whether the client created this event shortly before another one. It may then be the
+     * late retry of an event that the other one has replaced.
+     */
+    public boolean shortlyPrecedes(IdWindow.IdEntry original) {
+      long leadMs = clientTimeMs(original.timestampMs()) - unmarked(timestampMs);
+      return leadMs > 0 && leadMs <= MAX_RETRY_DELAY_MS;
+    }
+
+    /**
+     * Returns the time that a mark stands for, which is near the stored one. Mark 0 stands for
+     * none.
+     */
+    private static long clientTimeMs(long timestampMs) {
+      if (timestampMs >= 0) {
+        return timestampMs;
+      }
+      int unusedBits = TIME_BITS + 1;
+      long mark = timestampMs >> TIME_BITS;
+      long storedMs = unmarked(timestampMs);
+      long skewMs = ((mark - storedMs) << unusedBits) >> unusedBits;
+      return timestampMs == marked(storedMs, /* mark= */ 0) ? 0 : storedMs + skewMs;
     }
 
     /** Returns the hash of an id, which is never {@link #NO_ID}. */

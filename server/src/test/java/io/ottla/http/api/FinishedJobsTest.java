@@ -119,6 +119,24 @@ class FinishedJobsTest {
     queue.awaitFields("ready=1");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"create_time", "log_append_time"})
+  void lateRetryLeavesAJobCancelledThatHasReplacedItsEvent(String timestampType) {
+    queue.send("PATCH", "/topic/$", "{'timestamp_type':'" + timestampType + "'}").ok(200);
+    String event = "{'topic':'$','id':'a','value':1,'timestamp':%s}";
+    long firstMs = System.currentTimeMillis() - 60_000;
+    queue.send("POST", "/events", event.formatted(firstMs)).ok(201);
+    cancel();
+    queue.send("POST", "/events", event.formatted(firstMs + 1000)).ok(201);
+    cancel();
+
+    queue.send("POST", "/events", event.formatted(firstMs)).problem(422, "id_reused");
+
+    queue.awaitFields("ready=0 cancelled=2");
+    queue.send("POST", "/events", event.formatted(firstMs - 3_600_000)).ok(201);
+    queue.awaitFields("ready=1");
+  }
+
   @Test
   void retryOfAProviderLeavesAJobCancelled() {
     String settings = "'verification':'password','secret':'" + SECRET + "','id_from':'/id'";
