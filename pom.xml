@@ -46,6 +46,7 @@
     <kotlin.version>2.5.0</kotlin.version>
     <guava.version>33.8.0-jre</guava.version>
     <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
+    <jlibdeflate.version>1.27.0</jlibdeflate.version>
     <lz4-java.version>1.17.1</lz4-java.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <snappy-java.version>1.1.10.13</snappy-java.version>
@@ -154,6 +155,7 @@
       <dependency><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId><version>${kotlin.version}</version></dependency>
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
       <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>${sqlite-jdbc.version}</version></dependency>
+      <dependency><groupId>com.fulcrumgenomics</groupId><artifactId>jlibdeflate</artifactId><version>${jlibdeflate.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4-java.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd-jni.version}</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy-java.version}</version></dependency>

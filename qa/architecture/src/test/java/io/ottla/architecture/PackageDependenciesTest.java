@@ -44,6 +44,7 @@ class PackageDependenciesTest {
       Map.ofEntries(
           allow("platform.codec", "platform.memory"),
           allow("platform.concurrent"),
+          allow("platform.gzip"),
           allow("platform.http"),
           allow("platform.json", "platform.memory"),
           allow("platform.memory"),
@@ -58,7 +59,7 @@ class PackageDependenciesTest {
           allow(
               "security",
               "platform.concurrent platform.disk platform.json platform.memory platform.result"),
-          allow("storage.record", "platform.disk platform.memory"),
+          allow("storage.record", "platform.disk platform.gzip platform.memory"),
           allow("storage.segment", "platform.disk platform.memory storage.record"),
           allow(
               "storage.log",
@@ -90,7 +91,7 @@ class PackageDependenciesTest {
           allow(
               "http",
               "platform.concurrent platform.http platform.memory platform.metrics platform.result",
-              "platform.net platform.yaml",
+              "platform.gzip platform.net platform.yaml",
               "security storage.bucket storage.record replication.rpc state content cluster"
                   + " service"),
           allow(
@@ -300,6 +301,7 @@ class PackageDependenciesTest {
   @CsvSource({
     "ch.qos.logback, server",
     "com.cronutils, service.schedule",
+    "com.fulcrumgenomics, platform.gzip",
     "com.github.benmanes, platform.memory security state.datagroup state.metadata state.producer"
         + " state.transaction content cluster.api cluster.maintenance.scan service"
         + " storage.record storage.segment",
@@ -322,9 +324,9 @@ class PackageDependenciesTest {
     "org.pcollections, state.metadata state.schema",
     "org.postgresql, benchmarks",
     "org.eclipse.jetty, http.wire http.proxy http.server service.webhook",
-    "org.slf4j, platform.concurrent platform.net platform.time security storage.bucket"
-        + " storage.catalog storage.index storage.log storage.record storage.segment replication"
-        + " state.datagroup cluster service http kafka server",
+    "org.slf4j, platform.concurrent platform.gzip platform.net platform.time security"
+        + " storage.bucket storage.catalog storage.index storage.log storage.record storage.segment"
+        + " replication state.datagroup cluster service http kafka server",
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",

@@ -272,7 +272,12 @@ final class Dispatcher {
     ClientMemory memory = exchange.memory;
     switch (reply) {
       case Reply.Buffered buffered ->
-          exchange.writer.send(Gzip.maybeCompress(buffered, request.headers(), memory.response()));
+          exchange.writer.send(
+              Gzip.maybeCompress(
+                  buffered,
+                  request.headers(),
+                  exchange.client.connection().address().getAddress(),
+                  memory.response()));
       case Reply.Streamed streamed ->
           memory
               .claimant()

@@ -26,8 +26,16 @@ sealed interface Codec permits PlainCodec, GzipCodec, SnappyCodec, Lz4Codec, Zst
         : ByteBuffer.allocate(source.remaining()).put(source.duplicate()).flip();
   }
 
-  /** Compresses {@code source[start, start + length)} and appends the result to {@code target}. */
+  /**
+   * Compresses {@code source[start, start + length)} and appends the result to {@code target}. All
+   * replicas get the same bytes.
+   */
   void compress(byte[] source, int start, int length, GrowableBuffer target);
+
+  /** Like {@link #compress}, for bytes that one process computes and then replicates. */
+  default void compressOnce(byte[] source, int start, int length, GrowableBuffer target) {
+    compress(source, start, length, target);
+  }
 
   /**
    * Decompresses the remaining bytes of {@code source} into {@code target}, without changing the
@@ -41,7 +49,7 @@ sealed interface Codec permits PlainCodec, GzipCodec, SnappyCodec, Lz4Codec, Zst
   void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException;
 
   /**
-   * Decompresses the remaining bytes of {@code source} into a buffer that the caller may retain.
+   * Decompresses the remaining bytes of a stored batch into a buffer that the caller may retain.
    * The result is either a view of {@code source}, or backed by a new array of at most twice its
    * size.
    *

@@ -1,12 +1,11 @@
 package io.ottla.storage.record;
 
+import io.ottla.platform.gzip.GzipMembers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.zip.Deflater;
+import java.util.Optional;
 import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
 
 /** The gzip codec, which stores the records as a single member (RFC 1952). */
 enum GzipCodec implements Codec {
@@ -24,11 +23,21 @@ enum GzipCodec implements Codec {
 
   @Override
   public void compress(byte[] source, int start, int length, GrowableBuffer target) {
-    try (GZIPOutputStream gzip = new BestSpeedGzipStream(target)) {
-      gzip.write(source, start, length);
-    } catch (IOException e) {
-      throw new UncheckedIOException("in-memory gzip compression failed", e);
-    }
+    GzipMembers.compressWithZlib(source, start, length, target);
+  }
+
+  @Override
+  public void compressOnce(byte[] source, int start, int length, GrowableBuffer target) {
+    GzipMembers.compress(source, start, length, target);
+  }
+
+  @Override
+  public ByteBuffer decompress(ByteBuffer source, int limitBytes) throws CorruptBatchException {
+    ByteBuffer member = Codec.withArray(source);
+    Optional<byte[]> content = GzipMembers.tryDecompress(member, limitBytes);
+    return content.isPresent()
+        ? ByteBuffer.wrap(content.get())
+        : Codec.super.decompress(member, limitBytes);
   }
 
   @Override
@@ -82,14 +91,6 @@ enum GzipCodec implements Codec {
       int count = super.read(target, start, length);
       isReading = false;
       return count;
-    }
-  }
-
-  /** Uses the lowest compression level, which is much faster than the default. */
-  private static final class BestSpeedGzipStream extends GZIPOutputStream {
-    BestSpeedGzipStream(GrowableBuffer target) throws IOException {
-      super(target, CHUNK_BYTES);
-      def.setLevel(Deflater.BEST_SPEED);
     }
   }
 }

@@ -147,7 +147,8 @@ public final class RecordBatchBuilder {
     if (recordCount == 0) {
       throw new IllegalStateException("cannot build a batch without records");
     }
-    return build(recordCount, mustBeSmall || compression != Compression.GZIP || isWorthGzip());
+    boolean mayCompress = mustBeSmall || compression != Compression.GZIP || isWorthGzip();
+    return build(recordCount, mayCompress, /* isRewrite= */ false);
   }
 
   private boolean isWorthGzip() {
@@ -161,20 +162,20 @@ public final class RecordBatchBuilder {
   /**
    * Like {@link #build()}, but the batch spans {@code offsetCount} offsets, some or all of which
    * may have no record. The timestamps of an empty batch are -1. gzip is always tried, so that a
-   * rewritten batch does not grow.
+   * rewritten batch does not grow. Each replica that builds it gets the same bytes.
    */
   public ByteBuffer buildSparse(int offsetCount) {
-    return build(offsetCount, true);
+    return build(offsetCount, /* mayCompress= */ true, /* isRewrite= */ true);
   }
 
-  private ByteBuffer build(int offsetCount, boolean mayCompress) {
+  private ByteBuffer build(int offsetCount, boolean mayCompress, boolean isRewrite) {
     GrowableBuffer output = uncompressed;
     Compression actualCompression = Compression.NONE;
     int recordsBytes = uncompressedSizeBytes();
     if (mayCompress
         && compression != Compression.NONE
         && recordsBytes > COMPRESSION_THRESHOLD_BYTES) {
-      GrowableBuffer candidate = compress(recordsBytes);
+      GrowableBuffer candidate = compress(recordsBytes, isRewrite);
       if (candidate.length() < uncompressed.length()) {
         output = candidate;
         actualCompression = compression;
@@ -197,15 +198,19 @@ public final class RecordBatchBuilder {
     return MAX_RECORD_OVERHEAD + fieldsSizeBytes(key, value, headers);
   }
 
-  private GrowableBuffer compress(int recordsBytes) {
+  private GrowableBuffer compress(int recordsBytes, boolean isRewrite) {
     if (compressed == null) {
       compressed = new GrowableBuffer(recordsBytes / 2, Integer.MAX_VALUE);
     }
     compressed.setLength(0);
     compressed.reserve(BatchFormat.HEADER_BYTES);
     compressed.setLength(BatchFormat.HEADER_BYTES);
-    Codec.of(compression)
-        .compress(uncompressed.array(), BatchFormat.HEADER_BYTES, recordsBytes, compressed);
+    Codec codec = Codec.of(compression);
+    if (isRewrite) {
+      codec.compress(uncompressed.array(), BatchFormat.HEADER_BYTES, recordsBytes, compressed);
+    } else {
+      codec.compressOnce(uncompressed.array(), BatchFormat.HEADER_BYTES, recordsBytes, compressed);
+    }
     return compressed;
   }
 

@@ -16,7 +16,8 @@ import tools.jackson.databind.JsonNode;
 /** Tests what needs feature level 2, while a cluster may still have nodes of version 1.0. */
 class BelowLevelTwoTest {
   @Test
-  void onlyWhatAllNodesUnderstandIsAcceptedUntilTheLevelIsRaised(@TempDir Path data) throws IOException {
+  void onlyWhatAllNodesUnderstandIsAcceptedUntilTheLevelIsRaised(@TempDir Path data)
+      throws IOException {
     var disk = new SystemDisk();
     var files = DeploymentFiles.open(disk, List.of(data), new ClusterFiles(disk, List.of(data)));
     files.setFeatureLevel(FeatureLevel.V1_0);

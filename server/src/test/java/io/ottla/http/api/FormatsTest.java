@@ -301,15 +301,21 @@ class FormatsTest {
           .isEmpty();
     }
     assertThat(get("/health/live", "gzip").headers().firstValue("Content-Encoding")).isEmpty();
+    assertThat(send(events, "Accept-Encoding", "gzip").headers().firstValue("Content-Encoding"))
+        .as("for a client on this machine")
+        .isEmpty();
   }
 
   private static HttpResponse<byte[]> get(String path, String acceptEncoding)
       throws IOException, InterruptedException {
+    return send(path, "Accept-Encoding", acceptEncoding, "X-Forwarded-For", "192.0.2.1");
+  }
+
+  private static HttpResponse<byte[]> send(String path, String... headers)
+      throws IOException, InterruptedException {
     try (HttpClient client = HttpClient.newHttpClient()) {
       return client.send(
-          HttpRequest.newBuilder(server.url().resolve(path))
-              .header("Accept-Encoding", acceptEncoding)
-              .build(),
+          HttpRequest.newBuilder(server.url().resolve(path)).headers(headers).build(),
           BodyHandlers.ofByteArray());
     }
   }

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.storage.log.RandomRecords;
 import io.ottla.testkit.Seeds;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
 class RecordBatchBuilderTest {
@@ -28,6 +33,25 @@ class RecordBatchBuilderTest {
 
     assertThat(batch.compression()).isEqualTo(Compression.NONE);
     assertThat(batch.sizeBytes()).isEqualTo(BatchFormat.HEADER_BYTES + uncompressedBytes);
+  }
+
+  @Test
+  void rewrittenBatchHasTheBytesOfZlibAsOnReplicasOfOtherVersions() throws IOException {
+    var plain = new RecordBatchBuilder(Compression.NONE);
+    var rewriter = new RecordBatchBuilder(Compression.GZIP);
+    for (int i = 0; i < 500; i++) {
+      plain.append(i, KEY, VALUE, List.of());
+      rewriter.append(i, KEY, VALUE, List.of());
+    }
+    ByteBuffer records = RecordBatch.wrap(plain.build()).payload();
+    var expected = new ByteArrayOutputStream();
+    try (var zlib = new LevelOneGzip(expected)) {
+      Channels.newChannel(zlib).write(records);
+    }
+
+    RecordBatch rewritten = RecordBatch.wrap(rewriter.buildSparse(500));
+
+    assertThat(rewritten.payload()).isEqualTo(ByteBuffer.wrap(expected.toByteArray()));
   }
 
   @Test
@@ -131,5 +155,12 @@ class RecordBatchBuilderTest {
 
   private static ByteBuffer bytes(String text) {
     return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static final class LevelOneGzip extends GZIPOutputStream {
+    LevelOneGzip(OutputStream target) throws IOException {
+      super(target);
+      def.setLevel(1);
+    }
   }
 }

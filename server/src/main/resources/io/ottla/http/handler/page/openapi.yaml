@@ -22,7 +22,7 @@ info:
     **Bodies** are UTF-8. `Content-Encoding` may be `gzip`, `deflate` or `zstd`. A body without a `Content-Type` is parsed as JSON. Later
     versions may add response fields, so clients should ignore unknown ones. They may also add values to an `x-extensible-enum`, which
     lists those known today. Large responses are compressed if `Accept-Encoding` includes
-    `gzip`.
+    `gzip`, unless the client is on the server's machine.
 
     **Stability.** Each operation is `stable`, `experimental` or `internal` (`x-stability`). Only a major release changes a stable one
     incompatibly. Parameters and fields have the level of their operation, unless they have their own. See "Stability" in the manual.
