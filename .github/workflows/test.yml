@@ -20,6 +20,8 @@ jobs:
       - uses: ./.github/actions/tools
         with: {cache: maven}
       - run: sudo apt-get update && sudo apt-get install -y python3-aiohttp python3-build python3-setuptools python3-venv python3-wheel
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+        with: {init-shell: none}
       - run: .ci/run
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
