@@ -76,15 +76,15 @@ class CompletionTest {
                 "recover --a",
                 "demo --",
                 "bench ''",
-                "bench upload --c",
+                "bench tail --sub",
                 "torture --faults ''"))
         .map(line -> String.join(" ", Stream.of(line.split(" ", -1)).sorted().toList()))
         .containsExactly(
             "--data-dir --dev --disable-authentication --disk-reserve",
             "--adopt",
             "--help --keep --nodes --url --version",
-            "backup filter idle nodes producers read restart tail transact upload webhooks",
-            "--connections",
+            "backup filter idle nodes producers restart tail webhooks",
+            "--subscribers",
             "clients clock combined damage due full heap idle kill matrix nodes pause requests"
                 + " restart restore");
   }

@@ -32,13 +32,10 @@ import picocli.CommandLine.ScopeType;
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
     subcommands = {
-      UploadBench.class,
-      ReadBench.class,
       TailBench.class,
       IdleBench.class,
       FilterBench.class,
       ProducersBench.class,
-      TransactBench.class,
       RestartBench.class,
       BackupBench.class,
       WebhooksBench.class,
