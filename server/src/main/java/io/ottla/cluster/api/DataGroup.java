@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 
 /**
@@ -134,13 +135,17 @@ public interface DataGroup {
    * Advances a partition's log start offset, and blocks for the result. This may take several
    * entries, so a failure can leave the offset short of the target. A retry is safe.
    *
+   * @param toCommand returns the command for a step, which may add a condition
    * @return the result of the last entry
    * @throws ServiceException if the leader could not be queried
    */
-  default CommandResult trim(PartitionId id, long targetOffset) {
+  default CommandResult trim(
+      PartitionId id,
+      long targetOffset,
+      Function<DataCommand.AdvanceLogStartOffset, DataCommand> toCommand) {
     while (true) {
       var step = queryLeader(new LeaderQuery.PlanTrim(id, targetOffset));
-      CommandResult result = accumulator().submitAndAwait(List.of(step));
+      CommandResult result = accumulator().submitAndAwait(List.of(toCommand.apply(step)));
       if (!result.equals(CommandResult.DONE) || step.newStartOffset() == targetOffset) {
         return result;
       }

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.platform.time.GuardedClock;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.Queue;
@@ -40,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *       time in its record. Its endpoint has no influence on those times.
  * </ul>
  *
- * <p>Apply does not check the holds again. An event that none holds can therefore be deleted just
- * after a redrive, a resend or a new queue has made it a job, which then counts as expired.
+ * <p>A redrive, a resend or a new queue can make an event a job after this check, so {@link
+ * DataCommand.ExpireRecords} checks the unfinished jobs again.
  */
 final class RetentionHolds {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionHolds.class);

@@ -43,6 +43,7 @@ public sealed interface CommandResult {
       new NotAppended(Reason.PRODUCER_FENCED, "the producer has been fenced by a higher epoch");
   CommandResult STALE_PARTITION_COUNT =
       new NotAppended(Reason.STALE_PARTITION_COUNT, "partitions were added during the request");
+  CommandResult HELD = new NotAppended(Reason.DOES_NOT_APPLY, "a queue needs these records");
   CommandResult NOT_COMPACTED =
       new NotAppended(
           Reason.DOES_NOT_APPLY, "the partition's cleanup policy or segments have changed");

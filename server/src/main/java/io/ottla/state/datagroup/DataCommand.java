@@ -171,6 +171,20 @@ public sealed interface DataCommand {
     }
   }
 
+  /**
+   * A trim by retention. It has no effect if a queue has an unfinished job among the records, as
+   * after a redrive that the leader has not seen when it planned the trim. Requires feature level
+   * 2.
+   *
+   * @param webhookIds the source ids of the webhooks whose jobs there may expire
+   */
+  @Kind(31)
+  record ExpireRecords(AdvanceLogStartOffset trim, List<Long> webhookIds) implements DataCommand {
+    public ExpireRecords {
+      webhookIds = List.copyOf(webhookIds);
+    }
+  }
+
   /** Compacts a range of closed segments by rewriting them with only the surviving records. */
   @Kind(6)
   record Compact(UUID topicId, int partition, Compaction compaction) implements OfSegments {}

@@ -119,4 +119,17 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
   public void reportUsage(UsageReport report) {
     table.reportUsage(report);
   }
+
+  /** Returns whether a queue has an unfinished job among the records that would expire. */
+  boolean holds(DataCommand.ExpireRecords expire, DataGroupStateMachine group) {
+    DataCommand.AdvanceLogStartOffset trim = expire.trim();
+    PartitionReplica replica = group.find(trim.topicId(), trim.partition());
+    var key = new QueueKey(trim.topicId(), trim.partition(), 0);
+    return replica != null
+        && !Set.copyOf(expire.webhookIds())
+            .containsAll(
+                table
+                    .partitionJobs()
+                    .sourcesWithJobs(key, replica.startOffset(), trim.newStartOffset()));
+  }
 }

@@ -458,6 +458,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case DropPartition drop ->
           drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
       case AdvanceLogStartOffset trim -> trim(trim);
+      case DataCommand.ExpireRecords expire ->
+          queues.holds(expire, this) ? CommandResult.HELD : trim(expire.trim());
       case DataCommand.OfSegments change ->
           segmentCommands.apply(change, findForUpdate(change.topicId(), change.partition()));
       case DataCommand.ForgetErasures forget -> erasures.apply(forget);

@@ -65,6 +65,17 @@ public final class PartitionJobs {
   }
 
   /**
+   * Returns the source ids of the queues that have an unfinished job in {@code [first, end)} of a
+   * key's partition.
+   */
+  public List<Long> sourcesWithJobs(QueueKey key, long first, long end) {
+    var none = new HeldDeadLetters(/* includesLegacy= */ false, _ -> false);
+    return sourceIds(key).stream()
+        .filter(id -> lowestHeldOffset(key.withSource(id), first, end, none).orElse(end) < end)
+        .toList();
+  }
+
+  /**
    * Returns the lowest offset in {@code [first, end)} at which a queue has an unfinished job or a
    * held dead letter, or else {@code end}. Events that no applied scan has covered count as jobs.
    *

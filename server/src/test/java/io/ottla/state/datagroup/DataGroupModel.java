@@ -154,6 +154,7 @@ final class DataGroupModel {
                 DataCommand.SetLimits _,
                 DataCommand.DropSplitCheckpoints _ ->
                 throw new IllegalArgumentException("transactions and splits are not modeled");
+            case DataCommand.ExpireRecords expire -> apply(expire.trim());
             case DataCommand.Compact compact -> compact(compact, actual.get(results.size()));
             case DataCommand.ExpireProducers expire -> expire(expire);
             case DataCommand.EvictSequences eviction -> evictSequences(eviction);
