@@ -187,7 +187,10 @@ class QueuePageIT {
     console.createTopic("purchases");
     console.post("/queue", "{'name':'big','topics':['purchases'],'filter':'value.totl > 5'}", 201);
     console.post("/events?topic=purchases", "{'value':{'total':9}}", 201);
-    console.post("/queue/big/take", "{}", 200);
+    // Once a later event is delivered, the old filter has certainly skipped the first.
+    console.post("/events?topic=purchases", "{'value':{'total':9,'totl':9}}", 201);
+    JsonNode lease = console.post("/queue/big/take", "{'wait_ms':50000}", 200).get("lease");
+    console.post("/queue/big/ack", "{'accept':" + lease + "}", 200);
     console.open("queue/c1/big/settings");
     console.click("Edit");
     console.field("Filter").fill("value.total > 5");
