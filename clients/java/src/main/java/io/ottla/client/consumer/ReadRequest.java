@@ -5,6 +5,7 @@ import io.ottla.client.wire.Utf8;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,19 +60,7 @@ public record ReadRequest(
    * @param newFilter a CEL expression; null for all events
    */
   public ReadRequest withFilter(@Nullable String newFilter) {
-    return new ReadRequest(
-        cluster,
-        topic,
-        maxEvents,
-        maxBytes,
-        maxWait,
-        newFilter,
-        raw,
-        key,
-        keyBase64,
-        newestFirst,
-        since,
-        until);
+    return with(copy -> copy.filter = newFilter);
   }
 
   /**
@@ -80,19 +69,7 @@ public record ReadRequest(
    * @param newMaxWait how long to wait if no event is available
    */
   public ReadRequest withMaxWait(Duration newMaxWait) {
-    return new ReadRequest(
-        cluster,
-        topic,
-        maxEvents,
-        maxBytes,
-        newMaxWait,
-        filter,
-        raw,
-        key,
-        keyBase64,
-        newestFirst,
-        since,
-        until);
+    return with(copy -> copy.maxWait = newMaxWait);
   }
 
   /**
@@ -101,19 +78,7 @@ public record ReadRequest(
    * @param isRaw true for the stored bytes
    */
   public ReadRequest withRaw(boolean isRaw) {
-    return new ReadRequest(
-        cluster,
-        topic,
-        maxEvents,
-        maxBytes,
-        maxWait,
-        filter,
-        isRaw,
-        key,
-        keyBase64,
-        newestFirst,
-        since,
-        until);
+    return with(copy -> copy.raw = isRaw);
   }
 
   /**
@@ -123,20 +88,10 @@ public record ReadRequest(
    * @param storedKey the key as it was published, or its stored bytes if it has a schema; not empty
    */
   public ReadRequest withKey(byte[] storedKey) {
-    String encoded = Base64.getEncoder().encodeToString(storedKey);
-    return new ReadRequest(
-        cluster,
-        topic,
-        maxEvents,
-        maxBytes,
-        maxWait,
-        filter,
-        raw,
-        null,
-        encoded,
-        newestFirst,
-        since,
-        until);
+    return with(copy -> {
+      copy.key = null;
+      copy.keyBase64 = Base64.getEncoder().encodeToString(storedKey);
+    });
   }
 
   /**
@@ -147,19 +102,10 @@ public record ReadRequest(
    * @throws IllegalArgumentException if it has an unpaired surrogate
    */
   public ReadRequest withKey(String textKey) {
-    return new ReadRequest(
-        cluster,
-        topic,
-        maxEvents,
-        maxBytes,
-        maxWait,
-        filter,
-        raw,
-        Utf8.requireEncodable(textKey),
-        null,
-        newestFirst,
-        since,
-        until);
+    return with(copy -> {
+      copy.key = Utf8.requireEncodable(textKey);
+      copy.keyBase64 = null;
+    });
   }
 
   /**
@@ -169,19 +115,7 @@ public record ReadRequest(
    * @param isNewestFirst true to read backwards
    */
   public ReadRequest withNewestFirst(boolean isNewestFirst) {
-    return new ReadRequest(
-        cluster,
-        topic,
-        maxEvents,
-        maxBytes,
-        maxWait,
-        filter,
-        raw,
-        key,
-        keyBase64,
-        isNewestFirst,
-        since,
-        until);
+    return with(copy -> copy.newestFirst = isNewestFirst);
   }
 
   /**
@@ -194,18 +128,50 @@ public record ReadRequest(
    * @param newUntil the exclusive end. Both are truncated to milliseconds
    */
   public ReadRequest withTimeRange(@Nullable Instant newSince, Instant newUntil) {
+    return with(copy -> {
+      copy.since = newSince;
+      copy.until = newUntil;
+    });
+  }
+
+  private ReadRequest with(Consumer<Options> change) {
+    Options copy = new Options(this);
+    change.accept(copy);
     return new ReadRequest(
         cluster,
         topic,
         maxEvents,
         maxBytes,
-        maxWait,
-        filter,
-        raw,
-        key,
-        keyBase64,
-        newestFirst,
-        newSince,
-        newUntil);
+        copy.maxWait,
+        copy.filter,
+        copy.raw,
+        copy.key,
+        copy.keyBase64,
+        copy.newestFirst,
+        copy.since,
+        copy.until);
+  }
+
+  /** A mutable copy of the components that can be changed. */
+  private static final class Options {
+    Duration maxWait;
+    @Nullable String filter;
+    boolean raw;
+    @Nullable String key;
+    @Nullable String keyBase64;
+    boolean newestFirst;
+    @Nullable Instant since;
+    @Nullable Instant until;
+
+    Options(ReadRequest request) {
+      maxWait = request.maxWait;
+      filter = request.filter;
+      raw = request.raw;
+      key = request.key;
+      keyBase64 = request.keyBase64;
+      newestFirst = request.newestFirst;
+      since = request.since;
+      until = request.until;
+    }
   }
 }
