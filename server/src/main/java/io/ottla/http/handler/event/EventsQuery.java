@@ -135,13 +135,13 @@ final class EventsQuery {
     return format;
   }
 
-  /** Returns whether the client requested cursor lines, or in JSON a cursor in each event. */
+  /** Returns whether the client requested cursor lines, or in a page a cursor in each event. */
   boolean includeCursors() {
     boolean requested = fields.bool("cursors").orElse(false);
     boolean isSupported =
         switch (format) {
           case LINES, LINE_STREAM -> true;
-          case JSON -> !requested || source() == Source.TOPIC;
+          case JSON, BINARY -> !requested || source() == Source.TOPIC;
           case SERVER_SENT_EVENTS -> false;
         };
     if (requested && !isSupported) {
@@ -438,6 +438,8 @@ final class EventsQuery {
   enum ResponseFormat {
     /** One JSON document. */
     JSON,
+    /** One page in which keys and values have lengths. */
+    BINARY,
     /** One event per line, in a single bounded response. */
     LINES,
     /** One event per line, streamed as events are published. */
@@ -448,6 +450,7 @@ final class EventsQuery {
     private static final Map<ResponseFormat, Set<String>> MEDIA_TYPES =
         Map.of(
             JSON, Set.of("application/json"),
+            BINARY, Set.of(ReadBinary.MEDIA_TYPE),
             LINES,
                 Set.of(
                     "application/x-ndjson",
@@ -457,10 +460,11 @@ final class EventsQuery {
             SERVER_SENT_EVENTS, Set.of("text/event-stream"));
 
     /** The server's order of preference among formats that the client accepts equally. */
-    private static final List<ResponseFormat> PREFERENCE = List.of(JSON, LINES, SERVER_SENT_EVENTS);
+    private static final List<ResponseFormat> PREFERENCE =
+        List.of(JSON, LINES, SERVER_SENT_EVENTS, BINARY);
 
     private static final List<ResponseFormat> FOLLOW_PREFERENCE =
-        List.of(LINES, SERVER_SENT_EVENTS, JSON);
+        List.of(LINES, SERVER_SENT_EVENTS, JSON, BINARY);
 
     /**
      * An element of the {@code Accept} header.
@@ -564,12 +568,12 @@ final class EventsQuery {
 
     private ResponseFormat applyFollow(boolean follow, Fields fields) {
       return switch (this) {
-        case JSON -> {
+        case JSON, BINARY -> {
           if (follow) {
             throw ServiceException.invalid(
                 "follow", "\"follow\" requires Accept: application/x-ndjson or text/event-stream.");
           }
-          yield JSON;
+          yield this;
         }
         case LINES, LINE_STREAM -> follow ? LINE_STREAM : LINES;
         case SERVER_SENT_EVENTS -> {

@@ -1,5 +1,6 @@
 package io.ottla.http.handler.event;
 
+import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
@@ -19,12 +20,13 @@ import io.ottla.service.fetch.reader.ScanSummary;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
  * Handles {@code GET /events}: reads one partition or all of them if {@code partition} is set, the
- * events of one {@code key}, or else polls a consumer. The response is a JSON document, NDJSON or a
- * stream. Parameters may be passed in the query string or in a JSON body.
+ * events of one {@code key}, or else polls a consumer. The response is a JSON document, a binary
+ * page, NDJSON or a stream. Parameters may be passed in the query string or in a JSON body.
  */
 public final class GetEvents implements RequestHandler {
   private final EventReader reader;
@@ -65,6 +67,7 @@ public final class GetEvents implements RequestHandler {
     boolean includeCursors = query.includeCursors();
     return switch (query.format()) {
       case JSON -> readAsJson(query, request.client(), includeCursors);
+      case BINARY -> readAsBinary(query, request.client(), includeCursors);
       case LINES ->
           switch (query.source()) {
             case PARTITION -> fetchAsLines(query, includeCursors);
@@ -103,6 +106,23 @@ public final class GetEvents implements RequestHandler {
           }
           case CONSUMER -> ReadJson.encodePoll(reader.poll(query.pollRequest(), client), asText);
         });
+  }
+
+  private Reply readAsBinary(EventsQuery query, WaitingClient client, boolean includeCursors)
+      throws InterruptedException {
+    JsonBuffer page =
+        switch (query.source()) {
+          case PARTITION -> ReadBinary.encodeFetch(reader.fetch(query.fetchRequest()));
+          case TOPIC -> {
+            TopicRequest request = query.topicRequest();
+            TopicEvents result = reader.poll(request);
+            yield includeCursors
+                ? ReadBinary.encodeTopicWithCursors(result, request.limits())
+                : ReadBinary.encodeTopic(result);
+          }
+          case CONSUMER -> ReadBinary.encodePoll(reader.poll(query.pollRequest(), client));
+        };
+    return new Reply.Buffered(200, ReadBinary.MEDIA_TYPE, page, Map.of(), Optional.empty());
   }
 
   private Reply fetchAsLines(EventsQuery query, boolean includeCursors)
