@@ -172,10 +172,12 @@ public final class ConsumeCommand extends ServerCommand {
     }
     Printer printer = new Printer(console(), eventFormat(), count);
     try (OttlaAdmin admin = new OttlaAdmin(server());
-        OttlaReader reader = new OttlaReader(server(), Duration.ZERO, printer::warn)) {
+        OttlaReader reader = new OttlaReader(server(), Duration.ZERO, printer::warn);
+        ReadAhead readAhead = new ReadAhead()) {
       Retrier retrier =
           follow ? Retrier.withoutTimeout(console()) : Retrier.withDefaultTimeout(console());
-      ReadContext context = new ReadContext(admin, reader, describeTopic(admin, retrier), retrier);
+      ReadContext context =
+          new ReadContext(admin, reader, readAhead, describeTopic(admin, retrier), retrier);
       if (filter != null) {
         validateFilter(context);
       }
@@ -196,7 +198,11 @@ public final class ConsumeCommand extends ServerCommand {
    * @param topic null if the caller may not describe the topic
    */
   private record ReadContext(
-      OttlaAdmin admin, OttlaReader reader, @Nullable TopicDescription topic, Retrier retrier) {}
+      OttlaAdmin admin,
+      OttlaReader reader,
+      ReadAhead readAhead,
+      @Nullable TopicDescription topic,
+      Retrier retrier) {}
 
   /** Returns null if that is forbidden, because a {@code read} grant may still allow reading. */
   private @Nullable TopicDescription describeTopic(OttlaAdmin admin, Retrier retrier)
@@ -447,9 +453,15 @@ public final class ConsumeCommand extends ServerCommand {
   private PartitionSource createSource(ReadContext context, PartitionBounds info, Printer printer) {
     return start instanceof ReadPosition.Timestamp(long timestampMs)
         ? PartitionSource.atTime(
-            context.reader(), context.retrier(), printer, info.partition(), timestampMs)
+            context.reader(),
+            context.readAhead(),
+            context.retrier(),
+            printer,
+            info.partition(),
+            timestampMs)
         : PartitionSource.atOffset(
             context.reader(),
+            context.readAhead(),
             context.retrier(),
             printer,
             info.partition(),
@@ -475,6 +487,7 @@ public final class ConsumeCommand extends ServerCommand {
     GroupConsumeLoop loop =
         new GroupConsumeLoop(
             context.reader(),
+            context.readAhead(),
             context.admin(),
             request(context, MAX_FETCH_BYTES),
             context.retrier(),
@@ -494,7 +507,6 @@ public final class ConsumeCommand extends ServerCommand {
     try (var _ = lag ? new LagReporter(console(), groupLag(groupName, context)) : null) {
       return loop.run(groupName, from(), endOffsets) ? ExitCode.OK : ExitCode.NOT_COMMITTED;
     } finally {
-
       finished.countDown();
       removeHook(shutdownHook);
     }
@@ -538,7 +550,8 @@ public final class ConsumeCommand extends ServerCommand {
     ReadRequest request =
         new ReadRequest(clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT)
             .withFilter(filter)
-            .withRaw(raw);
+            .withRaw(raw)
+            .withJson(json());
     // A group cannot select by timestamp, because it would commit past the omitted events.
     if (group != null || !(end instanceof ReadPosition.Timestamp(long untilMs))) {
       return request;

@@ -5,13 +5,13 @@ import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.client.Header;
 import io.ottla.client.consumer.ConsumerRecord;
-import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.wire.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ final class EventFormat {
   private static final byte[] CRLF = {'\r', '\n'};
 
   /** The parts of the output, in order. A part that returns null prints nothing. */
-  private final List<Function<JsonEvent, byte[]>> parts;
+  private final List<Function<ConsumerRecord, byte[]>> parts;
 
   /**
    * The bytes printed after each event. Null means CRLF if the produced line ended in CRLF, and LF
@@ -33,7 +33,9 @@ final class EventFormat {
   private final boolean valuesOnly;
 
   private EventFormat(
-      List<Function<JsonEvent, byte[]>> parts, byte @Nullable [] terminator, boolean valuesOnly) {
+      List<Function<ConsumerRecord, byte[]>> parts,
+      byte @Nullable [] terminator,
+      boolean valuesOnly) {
     this.parts = List.copyOf(parts);
     this.terminator = terminator;
     this.valuesOnly = valuesOnly;
@@ -61,7 +63,7 @@ final class EventFormat {
    * @param nullText printed in place of a null value
    */
   static EventFormat parse(String format, byte[] nullText) {
-    List<Function<JsonEvent, byte[]>> parts = new ArrayList<>();
+    List<Function<ConsumerRecord, byte[]>> parts = new ArrayList<>();
     int from = 0;
     for (int index = format.indexOf('%'); index >= 0; index = format.indexOf('%', from)) {
       if (index + 1 == format.length()) {
@@ -79,21 +81,22 @@ final class EventFormat {
    * Returns the event's JSON as a single unterminated line. A value with line breaks between its
    * tokens is re-encoded as base64 to preserve its exact bytes. Other fields are unchanged.
    */
-  private static byte[] jsonLine(JsonEvent event) {
+  private static byte[] jsonLine(ConsumerRecord event) {
     // ISO-8859-1 maps each byte to one char. Only the value can contain line breaks, so the
     // replacement below matches exactly once.
-    String json = new String(event.json(), StandardCharsets.ISO_8859_1);
+    byte[] received = Objects.requireNonNull(event.json(), "the read did not ask for JSON");
+    String json = new String(received, StandardCharsets.ISO_8859_1);
     if (json.indexOf('\n') < 0 && json.indexOf('\r') < 0) {
-      return event.json();
+      return received;
     }
-    byte[] value = event.record().value();
+    byte[] value = event.value();
     return json.replace(
             "\"value\":" + new String(value, StandardCharsets.ISO_8859_1),
             "\"value_base64\":\"" + Base64.getEncoder().encodeToString(value) + '"')
         .getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  private static Function<JsonEvent, byte[]> literal(byte[] bytes) {
+  private static Function<ConsumerRecord, byte[]> literal(byte[] bytes) {
     return new Literal(bytes);
   }
 
@@ -102,32 +105,32 @@ final class EventFormat {
    * terminal control sequences on purpose.
    */
   @SuppressWarnings("ArrayRecordComponent")
-  private record Literal(byte[] bytes) implements Function<JsonEvent, byte[]> {
+  private record Literal(byte[] bytes) implements Function<ConsumerRecord, byte[]> {
     @Override
-    public byte[] apply(JsonEvent event) {
+    public byte[] apply(ConsumerRecord event) {
       return bytes;
     }
   }
 
-  private static Function<JsonEvent, byte[]> value(byte[] nullText) {
+  private static Function<ConsumerRecord, byte[]> value(byte[] nullText) {
     return event -> {
-      byte[] value = event.record().value();
+      byte[] value = event.value();
       return value == null ? nullText : value;
     };
   }
 
-  private static Function<JsonEvent, byte[]> placeholder(char letter, byte[] nullText) {
+  private static Function<ConsumerRecord, byte[]> placeholder(char letter, byte[] nullText) {
     return switch (letter) {
-      case 'k' -> event -> key(event.record());
-      case 'K' -> event -> length(key(event.record()));
+      case 'k' -> EventFormat::key;
+      case 'K' -> event -> length(key(event));
       case 'v' -> value(nullText);
-      case 'V' -> event -> length(event.record().value());
-      case 'o' -> event -> number(event.record().offset());
-      case 'p' -> event -> number(event.record().partition());
-      case 't' -> event -> number(event.record().timestamp());
-      case 'd' -> event -> dueTime(event.record());
-      case 'T' -> event -> event.record().topic().getBytes(StandardCharsets.UTF_8);
-      case 'h' -> event -> headers(event.record());
+      case 'V' -> event -> length(event.value());
+      case 'o' -> event -> number(event.offset());
+      case 'p' -> event -> number(event.partition());
+      case 't' -> event -> number(event.timestamp());
+      case 'd' -> EventFormat::dueTime;
+      case 'T' -> event -> event.topic().getBytes(StandardCharsets.UTF_8);
+      case 'h' -> EventFormat::headers;
       case '%' -> literal(new byte[] {'%'});
       default ->
           throw CommandFailure.usage(
@@ -172,8 +175,8 @@ final class EventFormat {
   }
 
   /** Prints the event without its terminator. */
-  void print(Console console, JsonEvent event) {
-    for (Function<JsonEvent, byte[]> part : parts) {
+  void print(Console console, ConsumerRecord event) {
+    for (Function<ConsumerRecord, byte[]> part : parts) {
       byte[] bytes = part.apply(event);
       if (part instanceof Literal) {
         console.write(bytes);

@@ -8,9 +8,9 @@ import io.ottla.client.TopicPartition;
 import io.ottla.client.admin.CommittedOffsets;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionProgress;
+import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.GroupPage;
 import io.ottla.client.consumer.GroupSession;
-import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -30,11 +31,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Consumes and prints events as a member of a consumer group. Commits the offsets of printed events
- * every few seconds, before each poll and on exit. Not thread-safe, except for {@link #stop}.
+ * every few seconds, after each page and on exit. Not thread-safe, except for {@link #stop}.
  *
  * <p>A write blocks while the reader of the output is slow, so another thread prints each page. The
- * calling thread sends all requests. Printing ends once a partition is lost or revoked, and the
- * next poll then starts at the committed offsets.
+ * calling thread sends all requests, except for the poll that fetches the next page meanwhile.
+ * Printing ends once a partition is lost or revoked, and the next poll then starts at the committed
+ * offsets.
  */
 final class GroupConsumeLoop {
   /** Bounds the events that are buffered, and may still be written after a partition is lost. */
@@ -45,6 +47,7 @@ final class GroupConsumeLoop {
       Set.of("consumer_not_found", "group_not_found");
 
   private final OttlaReader reader;
+  private final ReadAhead readAhead;
   private final OttlaAdmin admin;
   private final ReadRequest request;
   private final Retrier retrier;
@@ -61,12 +64,15 @@ final class GroupConsumeLoop {
   private final Map<TopicPartition, Long> uncommittedOffsets = new ConcurrentHashMap<>();
 
   private boolean allCommitted = true;
+  private long nextHeartbeatNanos;
   private int emptyPolls;
   private boolean printedAll = true;
   private @Nullable GroupPage lastPage;
+  private @Nullable Future<GroupPage> pageAhead;
 
   GroupConsumeLoop(
       OttlaReader reader,
+      ReadAhead readAhead,
       OttlaAdmin admin,
       ReadRequest request,
       Retrier retrier,
@@ -74,6 +80,7 @@ final class GroupConsumeLoop {
       Console console,
       Duration heartbeatInterval) {
     this.reader = reader;
+    this.readAhead = readAhead;
     this.admin = admin;
     this.request = request;
     this.retrier = retrier;
@@ -115,6 +122,8 @@ final class GroupConsumeLoop {
       }
     } finally {
       commit();
+      // A poll that arrives after the member has left would add it again.
+      ReadAhead.await(pageAhead);
       leave();
     }
     return allCommitted;
@@ -122,8 +131,14 @@ final class GroupConsumeLoop {
 
   private void pollAfter(@Nullable String cursor, String group, boolean follows)
       throws InterruptedException {
-    GroupPage page = poll(() -> reader.poll(request, lastPage().consumerId(), cursor));
-    boolean isEmpty = page.events().isEmpty();
+    GroupPage ahead = ReadAhead.await(pageAhead);
+    pageAhead = null;
+    GroupPage page =
+        ahead != null && session.continuesWith(ahead)
+            ? ahead
+            : poll(() -> reader.poll(request, lastPage().consumerId(), cursor));
+    lastPage = page;
+    boolean isEmpty = page.records().isEmpty();
     emptyPolls = isEmpty && !page.scanLimitReached() ? emptyPolls + 1 : 0;
     if (follows && isEmpty && (emptyPolls == 1 || !Objects.equals(cursor, page.cursor()))) {
       skipGaps(assignedProgress(group));
@@ -140,7 +155,12 @@ final class GroupConsumeLoop {
               return page;
             },
             stopped);
+    scheduleHeartbeat();
     return lastPage;
+  }
+
+  private void scheduleHeartbeat() {
+    nextHeartbeatNanos = System.nanoTime() + heartbeatInterval.toNanos();
   }
 
   /** Returns the last poll response. Valid only after joining the group. */
@@ -160,19 +180,40 @@ final class GroupConsumeLoop {
   /** Runs {@link #print} on another thread, and meanwhile sends heartbeats and commits. */
   private boolean printWithHeartbeats(GroupPage page, @Nullable Map<Integer, Long> endOffsets)
       throws InterruptedException {
+    pollAhead(page, endOffsets);
     var printing = new FutureTask<>(() -> print(page, endOffsets));
     Thread.ofPlatform().daemon().name("output").start(printing);
     while (true) {
       try {
-        return printing.get(heartbeatInterval.toNanos(), TimeUnit.NANOSECONDS);
+        return printing.get(nextHeartbeatNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       } catch (TimeoutException e) {
         keepAlive(page.consumerId());
+        scheduleHeartbeat();
       } catch (ExecutionException e) {
         throw e.getCause() instanceof RuntimeException failure
             ? failure
             : new IllegalStateException(e.getCause());
       }
     }
+  }
+
+  /**
+   * Fetches the next page, if all of this one is to be printed. The member's position on the server
+   * then includes that page, so {@link #assignedProgress} must not be used before it is printed or
+   * discarded.
+   */
+  private void pollAhead(GroupPage page, @Nullable Map<Integer, Long> endOffsets) {
+    if (printer.needsMoreThan(page.records().size())
+        && session.mayPollAhead(page, request.maxEvents(), request.maxBytes())
+        && page.records().stream().allMatch(event -> isInRange(event, endOffsets))) {
+      ReadRequest immediate = request.withMaxWait(Duration.ZERO);
+      pageAhead = readAhead.start(() -> reader.poll(immediate, page.consumerId(), page.cursor()));
+    }
+  }
+
+  private static boolean isInRange(ConsumerRecord event, @Nullable Map<Integer, Long> endOffsets) {
+    return endOffsets == null
+        || event.offset() < endOffsets.getOrDefault(event.partition(), Long.MAX_VALUE);
   }
 
   private void keepAlive(long consumerId) {
@@ -195,19 +236,15 @@ final class GroupConsumeLoop {
     Map<TopicPartition, Long> bufferedOffsets = new LinkedHashMap<>();
     int bufferedBytes = 0;
     boolean printedAny = false;
-    for (JsonEvent event : page.events()) {
+    for (ConsumerRecord event : page.records()) {
       if (bufferedBytes == 0 && !session.isPageValid()) {
         break;
       }
-      int partition = event.record().partition();
-      long offset = event.record().offset();
-      boolean inRange =
-          endOffsets == null || offset < endOffsets.getOrDefault(partition, Long.MAX_VALUE);
-      if (inRange && !printer.isDone() && !isStopped()) {
+      if (isInRange(event, endOffsets) && !printer.isDone() && !isStopped()) {
         printer.print(event);
+        bufferedBytes += event.sizeBytes();
         printedAny = true;
-        bufferedOffsets.put(new TopicPartition(request.topic(), partition), offset + 1);
-        bufferedBytes += event.json().length;
+        bufferedOffsets.put(event.topicPartition(), event.offset() + 1);
       } else {
         printedAll = false;
       }
@@ -242,7 +279,7 @@ final class GroupConsumeLoop {
                 isBeforeEnd(progress, endOffsets.getOrDefault(progress.partition(), 0L)))
             .toList();
     for (PartitionProgress progress : unfinished) {
-      if (hasOpenTransaction(progress) && lastPage().events().isEmpty()) {
+      if (hasOpenTransaction(progress) && lastPage().records().isEmpty()) {
         printer.reportOpenTransaction(progress.partition());
         emptyPolls = 0;
       }
@@ -328,6 +365,7 @@ final class GroupConsumeLoop {
 
   private void reportCommitFailure(OttlaException e) {
     allCommitted = false;
+    session.invalidatePage();
     console.printMessage("ottla: offset commit failed: " + e.getMessage() + " (" + e.code() + ")");
   }
 

@@ -2,7 +2,6 @@ package io.ottla.cli.consume;
 
 import io.ottla.cli.terminal.Retrier;
 import io.ottla.client.consumer.ConsumerRecord;
-import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.ReadRequest;
 import io.ottla.client.consumer.TopicPage;
@@ -39,11 +38,11 @@ final class KeyConsumeLoop {
     boolean isFinished = false;
     while (!isFinished && !printer.isDone()) {
       TopicPage page = nextPage(request.withMaxWait(Duration.ZERO));
-      List<JsonEvent> existing =
-          page.events().stream().filter(event -> isBefore(event.record(), endOffsets)).toList();
+      List<ConsumerRecord> existing =
+          page.records().stream().filter(event -> isBefore(event, endOffsets)).toList();
       print(existing);
       boolean hasOnlyLaterEvents =
-          existing.isEmpty() && !page.events().isEmpty() && !page.scanLimitReached();
+          existing.isEmpty() && !page.records().isEmpty() && !page.scanLimitReached();
       isFinished = page.atEnd() || (hasOnlyLaterEvents && !request.newestFirst());
     }
   }
@@ -55,7 +54,7 @@ final class KeyConsumeLoop {
   /** Prints existing and new events, until the printer's event limit is reached. */
   void follow(ReadRequest request) throws InterruptedException {
     while (!printer.isDone()) {
-      print(nextPage(request.withMaxWait(LONG_POLL_TIMEOUT)).events());
+      print(nextPage(request.withMaxWait(LONG_POLL_TIMEOUT)).records());
       printer.flush();
     }
   }
@@ -67,7 +66,7 @@ final class KeyConsumeLoop {
     return page;
   }
 
-  private void print(List<JsonEvent> events) {
+  private void print(List<ConsumerRecord> events) {
     for (int i = 0; i < events.size() && !printer.isDone(); i++) {
       printer.print(events.get(i));
     }

@@ -4,7 +4,7 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Retrier;
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
-import io.ottla.client.consumer.JsonEvent;
+import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.PartitionPage;
 import io.ottla.client.consumer.ReadRequest;
@@ -14,11 +14,12 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over the events of one partition, read without a consumer group. Buffers one fetch
- * response. Not thread-safe, except for {@link #lag}.
+ * response, and fetches the next one ahead. Not thread-safe, except for {@link #lag}.
  */
 final class PartitionSource {
   /** Maximum number of consecutive empty responses tolerated before the end offset is reached. */
@@ -27,6 +28,7 @@ final class PartitionSource {
   private static final Duration STALLED_WAIT = Duration.ofSeconds(1);
 
   private final OttlaReader reader;
+  private final ReadAhead readAhead;
   private final int partition;
   private final Retrier retrier;
   private final Printer printer;
@@ -45,17 +47,22 @@ final class PartitionSource {
   private boolean isStartExplicit;
 
   private boolean blockedByTransaction;
-  private final Deque<JsonEvent> events = new ArrayDeque<>();
-  private @Nullable JsonEvent current;
+  private final Deque<ConsumerRecord> events = new ArrayDeque<>();
+  private @Nullable ConsumerRecord current;
+
+  /** The page that starts at {@code cursor}, or null if it has not been requested. */
+  private @Nullable Future<PartitionPage> pageAhead;
 
   private PartitionSource(
       OttlaReader reader,
+      ReadAhead readAhead,
       Retrier retrier,
       Printer printer,
       int partition,
       @Nullable Long startTimestampMs,
       long nextOffset) {
     this.reader = reader;
+    this.readAhead = readAhead;
     this.retrier = retrier;
     this.printer = printer;
     this.partition = partition;
@@ -66,12 +73,13 @@ final class PartitionSource {
   /** Returns a source that starts at the given offset. */
   static PartitionSource atOffset(
       OttlaReader reader,
+      ReadAhead readAhead,
       Retrier retrier,
       Printer printer,
       int partition,
       long offset,
       boolean isExplicit) {
-    var source = new PartitionSource(reader, retrier, printer, partition, null, offset);
+    var source = new PartitionSource(reader, readAhead, retrier, printer, partition, null, offset);
     source.isStartExplicit = isExplicit;
     return source;
   }
@@ -81,8 +89,13 @@ final class PartitionSource {
    * resolves it to an offset.
    */
   static PartitionSource atTime(
-      OttlaReader reader, Retrier retrier, Printer printer, int partition, long timestampMs) {
-    return new PartitionSource(reader, retrier, printer, partition, timestampMs, -1);
+      OttlaReader reader,
+      ReadAhead readAhead,
+      Retrier retrier,
+      Printer printer,
+      int partition,
+      long timestampMs) {
+    return new PartitionSource(reader, readAhead, retrier, printer, partition, timestampMs, -1);
   }
 
   /** Returns the number of offsets below the last stable offset that have not been fetched. */
@@ -91,7 +104,7 @@ final class PartitionSource {
   }
 
   /** Returns the event selected by the last successful {@link #advance}. */
-  JsonEvent current() {
+  ConsumerRecord current() {
     return Objects.requireNonNull(current, "call advance() first");
   }
 
@@ -105,7 +118,7 @@ final class PartitionSource {
     int emptyResponses = 0;
     while (true) {
       if (!events.isEmpty()) {
-        if (events.element().record().offset() >= endOffset) {
+        if (events.element().offset() >= endOffset) {
           return false;
         }
         current = events.remove();
@@ -120,6 +133,7 @@ final class PartitionSource {
       long fetchOffset = nextOffset;
       boolean mustWait = blockedByTransaction || emptyResponses > 0;
       events.addAll(fetch(mustWait ? request.withMaxWait(STALLED_WAIT) : request));
+      fetchAhead(request, endOffset);
       boolean isStalled = nextOffset == fetchOffset && !blockedByTransaction;
       emptyResponses = isStalled ? emptyResponses + 1 : 0;
       if (emptyResponses > MAX_EMPTY_RESPONSES) {
@@ -133,23 +147,37 @@ final class PartitionSource {
     }
   }
 
+  private void fetchAhead(ReadRequest request, long endOffset) {
+    String from = cursor;
+    if (from != null
+        && !events.isEmpty()
+        && nextOffset < endOffset
+        && !blockedByTransaction
+        && printer.needsMoreThan(events.size())) {
+      pageAhead = readAhead.start(() -> reader.readAfter(request, partition, from));
+    }
+  }
+
   /** Fetches and returns the next events without buffering them for {@link #advance}. */
-  List<JsonEvent> fetch(ReadRequest request) throws InterruptedException {
-    PartitionPage page = retrier.call(() -> read(request));
+  List<ConsumerRecord> fetch(ReadRequest request) throws InterruptedException {
+    PartitionPage ahead = ReadAhead.await(pageAhead);
+    pageAhead = null;
+    PartitionPage page = ahead == null ? retrier.call(() -> read(request)) : ahead;
     printer.reportFilterErrors(page);
     nextOffset = page.nextOffset();
     cursor = page.cursor();
     blockedByTransaction = page.blockedByTransaction();
     startTimestampMs = null;
     hasFetched = true;
-    return page.events();
+    return page.records();
   }
 
   /**
    * Like {@link #fetch}, but also continues if a rewind has truncated the partition. New events
    * then reuse the offsets, so it resumes where the partition was truncated.
    */
-  List<JsonEvent> follow(ReadRequest request, long initialEndOffset) throws InterruptedException {
+  List<ConsumerRecord> follow(ReadRequest request, long initialEndOffset)
+      throws InterruptedException {
     try {
       // Only a cursor detects a rewind, so a fetch without one must not wait.
       return fetch(cursor == null ? request.withMaxWait(Duration.ZERO) : request);
@@ -171,7 +199,7 @@ final class PartitionSource {
    * Returns the buffered events that {@link #advance} left unconsumed because they are at or past
    * the end offset.
    */
-  List<JsonEvent> remaining() {
+  List<ConsumerRecord> remaining() {
     return List.copyOf(events);
   }
 

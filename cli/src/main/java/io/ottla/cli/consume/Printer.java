@@ -2,7 +2,6 @@ package io.ottla.cli.consume;
 
 import io.ottla.cli.terminal.Console;
 import io.ottla.client.consumer.ConsumerRecord;
-import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.Page;
 import java.util.HashSet;
 import java.util.Set;
@@ -29,6 +28,11 @@ final class Printer {
   /** Returns whether the maximum number of events has been printed. */
   boolean isDone() {
     return remaining <= 0;
+  }
+
+  /** Returns whether more than this many events may still be printed. */
+  boolean needsMoreThan(int eventCount) {
+    return remaining > eventCount;
   }
 
   /**
@@ -62,12 +66,11 @@ final class Printer {
     console.printMessage("ottla: " + message);
   }
 
-  void print(JsonEvent event) {
+  void print(ConsumerRecord event) {
     writePendingTerminator();
     format.print(console, event);
-    ConsumerRecord record = event.record();
-    pendingTerminator = format.terminator(record);
-    if (!format.isUnterminated(record)) {
+    pendingTerminator = format.terminator(event);
+    if (!format.isUnterminated(event)) {
       writePendingTerminator();
     }
     remaining--;

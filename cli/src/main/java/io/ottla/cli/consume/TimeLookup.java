@@ -17,6 +17,6 @@ public record TimeLookup(OttlaReader reader, @Nullable String cluster, String to
   public long offsetAt(int partition, long timestampMs) {
     ReadRequest request = new ReadRequest(cluster, topic, 1, 1, Duration.ZERO);
     PartitionPage page = reader.read(request, partition, Long.toString(timestampMs));
-    return page.events().isEmpty() ? page.nextOffset() : page.events().getFirst().record().offset();
+    return page.records().isEmpty() ? page.nextOffset() : page.records().getFirst().offset();
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.cli.consume;
 
-import io.ottla.client.consumer.JsonEvent;
+import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ final class TopicConsumeLoop {
   /**
    * The output of a partition's fetch thread: events, or the failure that terminated the thread.
    */
-  private record FetchResult(List<JsonEvent> events, @Nullable RuntimeException failure) {}
+  private record FetchResult(List<ConsumerRecord> events, @Nullable RuntimeException failure) {}
 
   TopicConsumeLoop(ReadRequest request, Printer printer) {
     this.request = request;
@@ -44,8 +44,7 @@ final class TopicConsumeLoop {
   void printExisting(List<Source> sources) throws InterruptedException {
     PriorityQueue<Source> mergeQueue =
         new PriorityQueue<>(
-            Comparator.<Source>comparingLong(
-                    source -> source.events().current().record().timestamp())
+            Comparator.<Source>comparingLong(source -> source.events().current().timestamp())
                 .thenComparingInt(Source::partition));
     for (Source source : sources) {
       advanceAndEnqueue(mergeQueue, source);
@@ -88,8 +87,8 @@ final class TopicConsumeLoop {
     }
   }
 
-  private void print(List<JsonEvent> events) {
-    for (JsonEvent event : events) {
+  private void print(List<ConsumerRecord> events) {
+    for (ConsumerRecord event : events) {
       if (printer.isDone()) {
         break;
       }
@@ -103,7 +102,7 @@ final class TopicConsumeLoop {
     try {
       results.put(new FetchResult(source.events().remaining(), null));
       while (true) {
-        List<JsonEvent> events = source.events().follow(longPoll, source.endOffset());
+        List<ConsumerRecord> events = source.events().follow(longPoll, source.endOffset());
         if (!events.isEmpty()) {
           results.put(new FetchResult(events, null));
         }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.terminal.Console;
 import io.ottla.client.consumer.ConsumerRecord;
-import io.ottla.client.consumer.JsonEvent;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.util.Map;
@@ -30,7 +29,7 @@ class EventFormatTest {
             .keySchemaId(keySchemaId)
             .build();
 
-    EventFormat.parse("%K %k", new byte[0]).print(console, new JsonEvent(record, new byte[0]));
+    EventFormat.parse("%K %k", new byte[0]).print(console, record);
 
     console.flush();
     return out.toString(UTF_8);

@@ -25,10 +25,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a member whose output blocks at the second event. Each event is large enough for a flush.
+ * Tests a member whose output blocks at the second event. Each event is large enough for a flush,
+ * and three fill a page.
  */
 class GroupConsumeLoopTest {
-  private static final String POLL = "GET /events?topic=t&max_events=9&max_bytes=9&wait_ms=0";
+  private static final String POLL = "GET /events?topic=t&max_events=9&max_bytes=50000&wait_ms=0";
+  private static final String NEXT_POLL = POLL + "&consumer_id=9&cursor=c&auto_commit=false";
   private static final String HEARTBEAT = "POST /consumer/9/heartbeat";
   private static final String BOTH =
       "\"assignment\":[{\"topic\":\"t\",\"partition\":0},{\"topic\":\"t\",\"partition\":1}]";
@@ -80,12 +82,14 @@ class GroupConsumeLoopTest {
         new Console(
             InputStream.nullInputStream(), out, OutputStream.nullOutputStream(), Map.of(), "");
     var printer = new Printer(console, EventFormat.parse("%p:%o ", new byte[0]), count);
-    var request = new ReadRequest(null, "t", 9, 9, Duration.ZERO);
+    var request = new ReadRequest(null, "t", 9, 50_000, Duration.ZERO);
     var address = ServerAddress.of(server.url().toString());
     try (var reader = new OttlaReader(address, Duration.ZERO);
-        var admin = new OttlaAdmin(address)) {
+        var admin = new OttlaAdmin(address);
+        var readAhead = new ReadAhead()) {
       new GroupConsumeLoop(
               reader,
+              readAhead,
               admin,
               request,
               Retrier.withoutTimeout(console),
@@ -118,8 +122,40 @@ class GroupConsumeLoopTest {
   }
 
   @Test
+  void pageIsFetchedAheadAndCommittedOnlyAsFarAsItIsPrinted() throws InterruptedException {
+    server.stub(NEXT_POLL, 200, page(BOTH, 1));
+
+    String output = consume(4, () -> await().until(() -> server.requests().contains(NEXT_POLL)));
+
+    assertThat(output).isEqualTo("0:0 0:1 0:2 1:0 ");
+    assertThat(server.requests()).containsOnlyOnce(NEXT_POLL);
+    assertThat(commits().getLast()).endsWith("[{\"topic\":\"t\",\"partition\":1,\"offset\":1}]}");
+  }
+
+  @Test
+  void pageAheadThatRevokesAPartitionIsFetchedAgainAfterTheCommit() throws InterruptedException {
+    String revoking = SECOND + ",\"revoking\":[{\"topic\":\"t\",\"partition\":0}]";
+    server.stub(NEXT_POLL, 200, page(revoking, 1)).stub(NEXT_POLL, 200, page(SECOND, 1));
+
+    String output = consume(4, () -> await().until(() -> server.requests().contains(NEXT_POLL)));
+
+    assertThat(output).isEqualTo("0:0 0:1 0:2 1:0 ");
+    assertThat(server.received().subList(0, server.requests().lastIndexOf(NEXT_POLL)))
+        .anyMatch(request -> request.body().contains("\"partition\":0,\"offset\":3"));
+  }
+
+  @Test
+  void failedPollAheadIsRepeated() throws InterruptedException {
+    server.stub(NEXT_POLL, 409, "{\"code\":\"poll_superseded\",\"retriable\":true}");
+    server.stub(NEXT_POLL, 200, page(BOTH, 1));
+
+    assertThat(consume(4, () -> {})).isEqualTo("0:0 0:1 0:2 1:0 ");
+  }
+
+  @Test
   void lostPartitionIsNotPrintedFurtherAndTheNextPollHasNoCursor() throws InterruptedException {
     server.stub(POLL + "&consumer_id=9&auto_commit=false", 200, page(SECOND, 1));
+    server.stub(NEXT_POLL, 200, page(BOTH, 0));
 
     String output =
         consume(

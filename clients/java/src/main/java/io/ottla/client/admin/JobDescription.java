@@ -2,11 +2,11 @@ package io.ottla.client.admin;
 
 import io.ottla.client.Experimental;
 import io.ottla.client.consumer.ConsumerRecord;
-import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.wire.Fields;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,9 +55,9 @@ public record JobDescription(
     }
   }
 
-  static JobDescription of(JsonEvent event, Fields fields) {
+  static JobDescription of(ConsumerRecord event, Fields fields) {
     return new JobDescription(
-        event.record(),
+        event,
         fields.text("state"),
         fields.optionalText("outcome"),
         fields.optionalNumber("delivery"),
@@ -65,6 +65,6 @@ public record JobDescription(
         fields.optionalInstant("lease_expires_at"),
         fields.optionalText("last_error"),
         fields.objects("history", HistoryEntry::of),
-        new String(event.json(), StandardCharsets.UTF_8));
+        new String(Objects.requireNonNull(event.json()), StandardCharsets.UTF_8));
   }
 }

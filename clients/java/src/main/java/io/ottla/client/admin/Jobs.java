@@ -1,7 +1,8 @@
 package io.ottla.client.admin;
 
 import io.ottla.client.Experimental;
-import io.ottla.client.consumer.JsonEvent;
+import io.ottla.client.consumer.ConsumerRecord;
+import io.ottla.client.consumer.PageParser;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
@@ -239,7 +240,7 @@ public final class Jobs {
   private Listing<JobDescription> readJobs(Request request) {
     Response response = client.call(request, Function.identity());
     // The events are parsed separately, to preserve the exact bytes of their values.
-    Iterator<JsonEvent> events = JsonEvent.parseAll(response.body()).iterator();
+    Iterator<ConsumerRecord> events = PageParser.jsonEvents(response.body()).iterator();
     Fields page = Fields.of(response).require("events");
     return new Listing<>(
         page.objects("events", job -> JobDescription.of(events.next(), job)),

@@ -20,6 +20,7 @@ public final class ConsumerConfig {
   final String autoOffsetReset;
   final Duration sessionTimeout;
   final Duration heartbeatInterval;
+  final Duration commitInterval;
   final Duration maxPollInterval;
   final int maxPollRecords;
 
@@ -35,6 +36,7 @@ public final class ConsumerConfig {
     sessionTimeout = builder.sessionTimeout;
     heartbeatInterval =
         Collections.min(List.of(sessionTimeout.dividedBy(3), builder.heartbeatInterval));
+    commitInterval = heartbeatInterval.dividedBy(3);
     maxPollInterval = builder.maxPollInterval;
     maxPollRecords = builder.maxPollRecords;
     checkRange(
@@ -88,7 +90,10 @@ public final class ConsumerConfig {
       this.server = server;
     }
 
-    /** Lets a test send heartbeats more often, without a short session. */
+    /**
+     * Lets a test change how often heartbeats are sent, and commits, of which there are three times
+     * as many.
+     */
     Builder heartbeatInterval(Duration interval) {
       heartbeatInterval = interval;
       return this;
@@ -152,8 +157,8 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Sets whether polling commits the offsets of previously returned records, about once per
-     * second.
+     * Sets whether a poll confirms the previously returned records, which are then committed about
+     * once per second.
      *
      * @param autoCommit true by default
      * @return this builder
@@ -199,7 +204,9 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Sets the maximum number of records per poll. A poll is also limited to about 1 MiB.
+     * Sets the maximum number of records per poll or batch, which is also limited to about 1 MiB.
+     * With {@link #autoCommit}, the consumer fetches up to 1 MiB at a time, whatever this number
+     * is.
      *
      * @param maxPollRecords 1 to 100,000; 500 by default
      * @return this builder

@@ -2,6 +2,7 @@ package io.ottla.client.consumer;
 
 import io.ottla.client.Experimental;
 import io.ottla.client.Header;
+import io.ottla.client.Internal;
 import io.ottla.client.Stable;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Json;
@@ -18,10 +19,12 @@ import tools.jackson.core.JsonToken;
 
 /**
  * A record read from a topic. Immutable, provided that its arrays are not modified. Records with
- * the same content are equal, whatever their cursors.
+ * the same content are equal, whatever their cursors and JSON.
  */
 @Stable
 public final class ConsumerRecord {
+  private static final int OVERHEAD_BYTES = 64;
+
   private final String topic;
   private final int partition;
   private final long offset;
@@ -34,6 +37,7 @@ public final class ConsumerRecord {
   private final @Nullable String decodeError;
   private final @Nullable Integer keySchemaId;
   private final @Nullable String cursor;
+  private final byte @Nullable [] json;
 
   private ConsumerRecord(Builder builder) {
     topic = builder.topic;
@@ -48,6 +52,7 @@ public final class ConsumerRecord {
     decodeError = builder.decodeError;
     keySchemaId = builder.keySchemaId;
     cursor = builder.cursor;
+    json = builder.json;
   }
 
   /**
@@ -196,6 +201,30 @@ public final class ConsumerRecord {
     return cursor;
   }
 
+  /**
+   * {@return the event's JSON object as the server has sent it, or null if it has sent another
+   * format} {@link ReadRequest#withJson} asks for it. It has no whitespace between tokens, except
+   * within the value, which appears exactly as stored.
+   */
+  @Experimental
+  public byte @Nullable [] json() {
+    return json;
+  }
+
+  /** {@return about what the record counts toward the {@code max_bytes} of a read} */
+  @Internal
+  public int sizeBytes() {
+    int sizeBytes = OVERHEAD_BYTES + length(key) + length(value);
+    for (Header header : headers) {
+      sizeBytes += OVERHEAD_BYTES + header.name().length() + length(header.value());
+    }
+    return sizeBytes;
+  }
+
+  private static int length(byte @Nullable [] bytes) {
+    return bytes == null ? 0 : bytes.length;
+  }
+
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ConsumerRecord that
@@ -256,6 +285,7 @@ public final class ConsumerRecord {
     private @Nullable String decodeError;
     private @Nullable Integer keySchemaId;
     private @Nullable String cursor;
+    private byte @Nullable [] json;
 
     private Builder(String topic, int partition, long offset) {
       this.topic = Objects.requireNonNull(topic, "topic");
@@ -359,6 +389,11 @@ public final class ConsumerRecord {
      */
     public Builder cursor(@Nullable String cursor) {
       this.cursor = cursor;
+      return this;
+    }
+
+    Builder json(byte[] json) {
+      this.json = json;
       return this;
     }
 

@@ -13,22 +13,42 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The client side of the HTTP consumer group protocol, for one member. Each poll carries the cursor
  * of the previous response. Not thread-safe, except for {@link #heartbeat} and {@link
- * #commitPartOnce}.
+ * #commitInBackground}.
+ *
+ * <p>While the records of a full page are taken, the next page is fetched <em>ahead</em>. That poll
+ * does not wait for events, commits nothing, and releases no partition. Its page is used only if
+ * the membership has not changed. All other polls are sent when no record is in use, and after all
+ * earlier commits. At most one poll is in flight.
  */
 final class GroupMember {
   private static final System.Logger LOG = System.getLogger(OttlaConsumer.class.getName());
   private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
+  private static final int MAX_PAGE_EVENTS = 100_000;
+  private static final int MAX_PAGE_BYTES = 1024 * 1024;
 
   private final ConsumerConfig config;
   private final RequestThread requestThread;
   private final long consumerId;
   private final GroupSession session;
-  private volatile @Nullable String cursor;
+  private final Committer committer;
+
+  /** A transaction commits a whole page, so without auto-commit, each poll returns one. */
+  private final int maxPageEvents;
+
+  /** The position after the records that have been taken. */
+  private Position position = Position.START;
+
+  private @Nullable Future<GroupPage> pageAhead;
   private @Nullable Request failureReport;
 
   private GroupMember(ConsumerConfig config, RequestThread requestThread, long consumerId) {
@@ -36,6 +56,8 @@ final class GroupMember {
     this.requestThread = requestThread;
     this.consumerId = consumerId;
     this.session = new GroupSession(config.sessionTimeout);
+    this.committer = new Committer(consumerId, session);
+    this.maxPageEvents = config.autoCommit ? MAX_PAGE_EVENTS : config.maxPollRecords;
   }
 
   static GroupMember join(ConsumerConfig config, List<String> topics, RequestThread requestThread) {
@@ -59,41 +81,112 @@ final class GroupMember {
     return session;
   }
 
-  /** Returns the cursor of the last page, or null if the next poll has none. */
-  @Nullable String cursor() {
-    return cursor;
+  /** Returns whether the page has further records, which the member may still process. */
+  boolean hasRecords() {
+    return !position.isAtEndOfPage() && session.isPageValid();
   }
 
-  /** Polls once. Polling again after a retriable failure does not skip records. */
-  GroupPage poll(Duration maxWait) {
-    // Send the parameters in the body, because a cursor may exceed the URL length limit.
-    Request request =
-        Request.get("events")
-            .field("consumer_id", consumerId)
-            .field("cursor", cursor)
-            .field("wait_ms", maxWait.toMillis())
-            .field("max_events", config.maxPollRecords)
-            .field("raw", config.raw ? true : null)
-            .field("auto_commit", config.autoCommit)
-            .header("Accept", "application/json")
-            .maxWait(maxWait);
-    GroupPage page = requestThread.call(transport -> poll(transport, request));
-    cursor = page.cursor();
-    return page;
+  /** Returns the next records of the page, and moves past them. */
+  List<ConsumerRecord> take(int maxRecords) {
+    List<ConsumerRecord> records = position.peek(maxRecords);
+    position = position.plus(records.size());
+    return records;
   }
 
-  /** Runs on the request thread, so that the session sees the responses in their order. */
-  private GroupPage poll(Transport transport, Request request) {
-    GroupSession.SendTime sentAt = session.now();
-    GroupPage page = transport.call(request, PageParser::groupPage);
-    session.onPoll(sentAt, page.membership());
+  /**
+   * Lets auto-commit cover the records that have been taken.
+   *
+   * @throws OttlaException if a commit in the background has failed permanently
+   */
+  void finishTaken() {
+    if (config.autoCommit) {
+      committer.finish(position);
+      committer.throwIfFailed();
+    }
+  }
+
+  /**
+   * Makes one attempt to move to the next page. The taken records must be finished. If the page has
+   * others, the next one starts at the committed offsets. Calling this again after a failure does
+   * not skip records.
+   */
+  GroupPage nextPage(Duration maxWait) {
+    committer.throwIfFailed();
+    GroupPage ahead = awaitPageAhead();
+    if (!position.isAtEndOfPage()) {
+      requestThread.run(transport -> committer.commitFinished(singleAttempt(transport)));
+      position = Position.START;
+      committer.finish(position);
+    }
+    GroupPage page = ahead != null && session.continuesWith(ahead) ? ahead : poll(maxWait);
     page.skipped().forEach(range -> LOG.log(Level.WARNING, range.message()));
+    position = position.beginningOf(page);
+    if (config.autoCommit) {
+      committer.finish(position);
+    }
+    if (session.mayPollAhead(page, maxPageEvents, MAX_PAGE_BYTES) && !committer.isFailing()) {
+      Request request = pollRequest(Duration.ZERO, false);
+      pageAhead =
+          requestThread.submitConcurrently(
+              transport -> transport.call(request, PageParser::groupPage));
+    }
     return page;
   }
 
-  /** Makes the next poll start at the committed offsets. */
-  void rewind() {
-    cursor = null;
+  private @Nullable GroupPage awaitPageAhead() {
+    Future<GroupPage> pending = pageAhead;
+    pageAhead = null;
+    return pending == null ? null : awaitPoll(() -> requestThread.await(pending));
+  }
+
+  /** A lost response may have announced a revocation, which the next poll would complete. */
+  private GroupPage awaitPoll(Supplier<GroupPage> poll) {
+    try {
+      return poll.get();
+    } catch (OttlaException e) {
+      session.invalidatePage();
+      throw e;
+    }
+  }
+
+  /**
+   * A poll that may release partitions also commits its cursor. So does one that follows a failed
+   * commit, because a poll omits the partitions that have no leader, and commits the others.
+   */
+  private GroupPage poll(Duration maxWait) {
+    String cursor = position.cursor();
+    boolean commits = committer.isPending() && (!session.isPageValid() || committer.isFailing());
+    // The request thread cannot commit while it waits for a poll.
+    boolean delaysCommit =
+        committer.isPending() && !commits && maxWait.compareTo(config.commitInterval) > 0;
+    Request request = pollRequest(delaysCommit ? config.commitInterval : maxWait, commits);
+    Function<Transport, GroupPage> poll =
+        transport -> {
+          GroupSession.SendTime sentAt = session.now();
+          GroupPage page = transport.call(request, PageParser::groupPage);
+          // On the request thread, so that the session sees polls and heartbeats in their order.
+          session.onPoll(sentAt, page.membership());
+          if (commits) {
+            committer.onCommitted(cursor);
+          }
+          return page;
+        };
+    return awaitPoll(() -> requestThread.call(poll));
+  }
+
+  private Request pollRequest(Duration maxWait, boolean commits) {
+    // Send the parameters in the body, because a cursor may exceed the URL length limit.
+    return Request.get("events")
+        .field("consumer_id", consumerId)
+        .field("cursor", position.cursor())
+        .field("wait_ms", maxWait.toMillis())
+        .field("max_events", maxPageEvents)
+        .field("max_bytes", MAX_PAGE_BYTES)
+        .field("raw", config.raw ? true : null)
+        .field("auto_commit", commits)
+        .field("auto_commit_interval_ms", commits ? 0 : null)
+        .header("Accept", PageParser.ACCEPT)
+        .maxWait(maxWait);
   }
 
   /** Sends one heartbeat. Must be called on the request thread. */
@@ -102,60 +195,71 @@ final class GroupMember {
     Request request =
         Request.post("consumer", Long.toString(consumerId), "heartbeat")
             .timeout(config.sessionTimeout.dividedBy(3));
-    session.onHeartbeat(sentAt, transport.call(request, Membership::ofHeartbeat));
-  }
-
-  /**
-   * Makes one attempt to commit a part of the last page. Must be called on the request thread, so
-   * that no poll replaces the page meanwhile.
-   */
-  void commitPartOnce(Transport transport, Map<TopicPartition, Long> offsets) {
-    Request request = partRequest(cursor, offsets);
-    if (request != null) {
-      transport.call(request.timeout(config.sessionTimeout.dividedBy(3)), GroupMember::parseCommit);
+    try {
+      session.onHeartbeat(sentAt, transport.call(request, Membership::ofHeartbeat));
+    } catch (OttlaException e) {
+      if (isUnknownMember(e)) {
+        session.invalidatePage();
+      }
+      throw e;
     }
   }
 
-  /** Sends a commit or a transaction with retries. Does nothing if the request is null. */
-  void commit(@Nullable Request request, Duration timeout) {
-    if (request != null) {
-      requestThread.call(transport ->
-          transport.callWithRetries(
-              request,
-              timeout,
-              false,
-              message -> LOG.log(Level.WARNING, message),
-              GroupMember::parseCommit));
+  /** Makes one attempt to commit the finished records. Must be called on the request thread. */
+  void commitInBackground(Transport transport) {
+    committer.commitInBackground(singleAttempt(transport));
+  }
+
+  /** Commits the finished records. Retries until the consumer's close times out. */
+  void commitFinished() {
+    requestThread.run(
+        transport -> committer.commitFinished(withRetries(transport, Retries.NO_TIMEOUT)));
+  }
+
+  /** Commits the taken records, with retries. */
+  void commitTaken() {
+    Position taken = position;
+    requestThread.run(
+        transport -> committer.commit(taken, withRetries(transport, Retries.DEFAULT_TIMEOUT)));
+  }
+
+  /** Queues one attempt to commit the taken records. */
+  CompletableFuture<Void> commitTakenAsync() {
+    Position taken = position;
+    return requestThread.commitAsync(
+        transport -> committer.commit(taken, singleAttempt(transport)));
+  }
+
+  /** Commits exactly these offsets, with retries. */
+  void commit(Map<TopicPartition, Long> offsets) {
+    if (!offsets.isEmpty()) {
+      commit(committer.request().offsets(offsets));
     }
   }
 
-  static Fields parseCommit(Response response) {
+  /** Sends a commit or a transaction, with retries. */
+  void commit(Request request) {
+    requestThread.run(transport -> withRetries(transport, Retries.DEFAULT_TIMEOUT).accept(request));
+  }
+
+  private Consumer<Request> singleAttempt(Transport transport) {
+    return request ->
+        transport.call(
+            request.timeout(config.sessionTimeout.dividedBy(3)), GroupMember::parseCommit);
+  }
+
+  private static Consumer<Request> withRetries(Transport transport, Duration timeout) {
+    return request ->
+        transport.callWithRetries(
+            request,
+            timeout,
+            false,
+            message -> LOG.log(Level.WARNING, message),
+            GroupMember::parseCommit);
+  }
+
+  private static Fields parseCommit(Response response) {
     return Fields.of(response).require("committed");
-  }
-
-  /**
-   * Commits everything polled so far. Retries until the consumer is woken up or its close times
-   * out.
-   *
-   * @return false if nothing was committed, because a partition has been reassigned
-   */
-  boolean commitCursorIfOwned() {
-    return commitIfOwned(commitRequest());
-  }
-
-  /**
-   * Commits a part of what was polled up to a cursor, unless one of these partitions has since been
-   * reassigned or its topic deleted. Retries like {@link #commitCursorIfOwned}.
-   */
-  void commitPart(@Nullable String pageCursor, Map<TopicPartition, Long> offsets) {
-    commitIfOwned(partRequest(pageCursor, offsets));
-  }
-
-  private @Nullable Request partRequest(
-      @Nullable String pageCursor, Map<TopicPartition, Long> offsets) {
-    return pageCursor == null || offsets.isEmpty()
-        ? null
-        : newOffsetRequest().field("cursor", pageCursor).offsets(offsets);
   }
 
   /** Returns whether the server has deleted the member, or was rewound to before it joined. */
@@ -163,37 +267,12 @@ final class GroupMember {
     return e.code().equals("consumer_not_found");
   }
 
-  private boolean commitIfOwned(@Nullable Request request) {
-    try {
-      commit(request, Retries.NO_TIMEOUT);
-      return true;
-    } catch (OttlaException e) {
-      if (!e.code().equals("not_assigned") && !isUnknownMember(e)) {
-        throw e;
-      }
-      LOG.log(Level.WARNING, "commit failed, records may be redelivered: {0}", e.getMessage());
-      return false;
-    }
-  }
-
-  /**
-   * Returns a request that commits everything polled so far, or null before the first poll
-   * response.
-   */
-  @Nullable Request commitRequest() {
-    return cursor == null ? null : newOffsetRequest().field("cursor", cursor);
-  }
-
-  /** Returns a request that commits the given offsets, or null if the map is empty. */
-  @Nullable Request commitRequest(Map<TopicPartition, Long> offsets) {
-    return offsets.isEmpty() ? null : newOffsetRequest().offsets(offsets);
-  }
-
   /**
    * Returns a request that appends records and commits everything polled so far, or null before the
    * first poll response.
    */
   @Nullable Request transactionRequest(List<ProducerRecord> records) {
+    String cursor = position.cursor();
     if (cursor == null) {
       return null;
     }
@@ -201,10 +280,6 @@ final class GroupMember {
         config.cluster,
         Map.of("consumer_id", consumerId, "cursor", cursor),
         records.stream().map(ProducerRecord::toJson).toList());
-  }
-
-  private Request newOffsetRequest() {
-    return Request.post("offset").field("consumer_id", consumerId);
   }
 
   /**
@@ -218,7 +293,7 @@ final class GroupMember {
             .field("partition", record.partition())
             .field("offset", record.offset())
             .field("error", WorkerLoop.toReason(failure.toString()))
-            .field("cursor", cursor)
+            .field("cursor", position.cursor())
             .timeout(REPORT_TIMEOUT);
   }
 
@@ -235,6 +310,9 @@ final class GroupMember {
    * session expires.
    */
   void leave() {
+    if (pageAhead != null) {
+      pageAhead.cancel(true);
+    }
     if (failureReport != null) {
       reportFailure(failureReport);
     }

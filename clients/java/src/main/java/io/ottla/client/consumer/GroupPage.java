@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The result of polling as a member of a consumer group. Immutable.
  *
- * @param events see {@link Page#events}
+ * @param records see {@link Page#records}
  * @param consumerId the member's consumer id
  * @param cursor the cursor for the next poll
  * @param membership the member's partitions
@@ -16,7 +16,7 @@ import java.util.List;
  */
 @Experimental
 public record GroupPage(
-    List<JsonEvent> events,
+    List<ConsumerRecord> records,
     long consumerId,
     String cursor,
     Membership membership,

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks whether a group member still owns the partitions of its last page, from its polls and
@@ -22,13 +23,14 @@ public final class GroupSession {
   /** The session timeout of a member that does not choose one. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(45);
 
-  /** The longest time between heartbeats, and between the commits within a page. */
+  /** The longest time between heartbeats. */
   public static final Duration MAX_HEARTBEAT_INTERVAL = Duration.ofSeconds(3);
 
   private final long timeoutMs;
   private final LongSupplier monotonicClockMs;
   private final LongSupplier wallClockMs;
   private final Set<TopicPartition> owned = new HashSet<>();
+  private @Nullable Membership polled;
   private boolean hasChanged;
   private SendTime renewedAt;
 
@@ -69,6 +71,7 @@ public final class GroupSession {
    * @param membership its response
    */
   public synchronized void onPoll(SendTime sentAt, Membership membership) {
+    polled = membership;
     owned.clear();
     owned.addAll(membership.assignment());
     owned.addAll(membership.revoking());
@@ -96,6 +99,40 @@ public final class GroupSession {
   public synchronized boolean isPageValid() {
     expireIfDue();
     return !hasChanged;
+  }
+
+  /** Ends the page, although no partition is known to be lost. */
+  public synchronized void invalidatePage() {
+    hasChanged = true;
+  }
+
+  /**
+   * {@return whether to fetch the next page while this one is processed} That poll must not release
+   * a partition. It is useful only if this page is full, because the member has otherwise caught
+   * up.
+   *
+   * @param page the page that begins
+   * @param maxEvents the {@code max_events} of its poll
+   * @param maxBytes the {@code max_bytes} of its poll
+   */
+  public boolean mayPollAhead(GroupPage page, int maxEvents, int maxBytes) {
+    long sizeBytes = 0;
+    for (ConsumerRecord record : page.records()) {
+      sizeBytes += record.sizeBytes();
+    }
+    return (page.records().size() >= maxEvents || sizeBytes >= maxBytes / 2) && isPageValid();
+  }
+
+  /**
+   * {@return whether a page that was fetched ahead may follow the current one} Unlike {@link
+   * #onPoll}, this never makes a page valid again.
+   *
+   * @param ahead the response to a poll that was sent while the current page was in use
+   */
+  public synchronized boolean continuesWith(GroupPage ahead) {
+    hasChanged |= !ahead.membership().equals(polled);
+    // An empty page says nothing about the events that have arrived since.
+    return isPageValid() && !ahead.records().isEmpty();
   }
 
   /** {@return the partitions of the last poll that have not been lost since} */

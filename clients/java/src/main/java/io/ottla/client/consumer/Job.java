@@ -57,9 +57,9 @@ public final class Job {
     }
   }
 
-  Job(JsonEvent event, int delivery, Claim lease) {
-    this.event = event.record();
-    this.json = event.json();
+  Job(ConsumerRecord event, byte[] json, int delivery, Claim lease) {
+    this.event = event;
+    this.json = json;
     this.delivery = delivery;
     this.lease = lease;
   }
@@ -80,9 +80,7 @@ public final class Job {
       throw new IllegalArgumentException("delivery must be at least 1, not " + delivery);
     }
     return new Job(
-        new JsonEvent(event, toJson(event, delivery)),
-        delivery,
-        new LocalClaim(onResults, new AtomicBoolean()));
+        event, toJson(event, delivery), delivery, new LocalClaim(onResults, new AtomicBoolean()));
   }
 
   /** Returns the fields with which the event would be published, and those that the server adds. */

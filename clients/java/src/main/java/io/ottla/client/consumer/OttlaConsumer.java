@@ -13,15 +13,12 @@ import io.ottla.client.wire.Transport;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * during a poll or when its owner's session expires. A background thread sends heartbeats between
  * polls.
  *
- * <p>{@link #run} calls a handler for each record, commits, and notices lost partitions. With
+ * <p>While a backlog is processed, the consumer fetches the next page of about 1 MiB. It holds at
+ * most two pages. Commits cover only records that the application has received.
+ *
+ * <p>{@link #run} and {@link #runBatches} call a handler, commit, and notice lost partitions. With
  * {@link #poll}, the application does these things itself, as it would with Kafka's consumer.
  *
  * <p>Not thread-safe: concurrent use throws {@link ConcurrentModificationException}. Only {@link
@@ -46,33 +46,14 @@ public final class OttlaConsumer implements AutoCloseable {
   private final RequestThread requestThread;
   private final ReentrantLock accessLock = new ReentrantLock();
 
-  /** For each owned partition, the offset after the last record returned to the application. */
-  private final Map<TopicPartition, Long> positions = new HashMap<>();
-
-  /**
-   * The positions when the last poll began. By polling, the application confirms that it has
-   * processed all earlier records.
-   */
-  private final Map<TopicPartition, Long> processed = new HashMap<>();
-
-  /** The cursor when the last poll began. */
-  private @Nullable String processedCursor;
-
-  /**
-   * The offsets after the records that {@link #run} has handled and not yet committed. All belong
-   * to the last page. The background thread commits them.
-   */
-  private final Map<TopicPartition, Long> handled = new ConcurrentHashMap<>();
-
   /** The failures since the last successful poll. They and their backoff outlast a call. */
   private Retries pollRetries = newRetries();
 
   private long nextPollNanos = System.nanoTime();
   private boolean hasLoggedFilterErrors;
-  private boolean lastPollReturnedRecords;
   private List<String> topics = List.of();
   private @Nullable GroupMember member;
-  private Future<?> heartbeats = CompletableFuture.completedFuture(null);
+  private List<Future<?>> backgroundTasks = List.of();
   private volatile long lastPollNanos = System.nanoTime();
   private volatile boolean closed;
 
@@ -91,6 +72,23 @@ public final class OttlaConsumer implements AutoCloseable {
      * @throws E to stop the consumer, and leave this record uncommitted
      */
     void handle(ConsumerRecord record) throws E;
+  }
+
+  /**
+   * Application code that processes several records at once.
+   *
+   * @param <E> the checked exception that it may throw
+   */
+  @FunctionalInterface
+  public interface BatchHandler<E extends Exception> {
+    /**
+     * Processes the records. Returning normally lets all of them be committed. The only method of
+     * the consumer that it may call is {@link OttlaConsumer#wakeup}.
+     *
+     * @param records an unmodifiable list of at least one record, in order within each partition
+     * @throws E to stop the consumer, and leave all these records uncommitted
+     */
+    void handle(List<ConsumerRecord> records) throws E;
   }
 
   /**
@@ -118,9 +116,9 @@ public final class OttlaConsumer implements AutoCloseable {
 
   /**
    * Calls the handler for each record, on this thread, until {@link #wakeup} is called. Handled
-   * records are committed every few seconds. No handler starts for a partition that this member has
-   * lost, and a revoked one is given up after the running handler. Retriable failures are logged
-   * and retried indefinitely.
+   * records are committed about once per second. No handler starts for a partition that this member
+   * has lost, and a revoked one is given up after the running handler. Retriable failures are
+   * logged and retried indefinitely.
    *
    * <p>However the call ends, it commits the handled records and closes the consumer, within eight
    * seconds of the handler's return. If the handler throws, the record's position and the exception
@@ -133,13 +131,39 @@ public final class OttlaConsumer implements AutoCloseable {
    * @throws IllegalStateException if auto-commit is disabled
    */
   public <E extends Exception> void run(RecordHandler<E> handler) throws E {
+    runBatches(1, records -> handler.handle(records.getFirst()));
+  }
+
+  /**
+   * Like {@link #run}, but passes the available records to the handler together, up to {@link
+   * ConsumerConfig.Builder#maxPollRecords} at a time. It does not wait for a batch to fill. A
+   * failure is reported to the server only if the batch has a single record.
+   *
+   * @param <E> the handler's checked exception
+   * @param handler processes one batch at a time
+   * @throws E if the handler throws it
+   * @throws OttlaException on a non-retriable failure or an interrupt
+   * @throws IllegalStateException if auto-commit is disabled
+   */
+  public <E extends Exception> void runBatches(BatchHandler<E> handler) throws E {
+    runBatches(config.maxPollRecords, handler);
+  }
+
+  private <E extends Exception> void runBatches(int maxRecords, BatchHandler<E> handler) throws E {
     if (!config.autoCommit) {
       throw new IllegalStateException("run() commits by itself, so it requires autoCommit(true)");
     }
     acquire();
     try {
+      finishReturnedRecords();
       while (true) {
-        handlePage(pollWithRetries(MAX_POLL_WAIT), handler);
+        if (member != null && member.hasRecords()) {
+          handle(member, member.take(maxRecords), handler);
+          finishReturnedRecords();
+        } else {
+          awaitPage(MAX_POLL_WAIT);
+          requestThread.throwIfWokenUp();
+        }
       }
     } catch (OttlaException e) {
       if (!e.code().equals("wakeup")) {
@@ -147,58 +171,46 @@ public final class OttlaConsumer implements AutoCloseable {
       }
     } finally {
       try {
-        leave(
-            Retries.STOP_TIMEOUT,
-            leaving -> leaving.commitPart(leaving.cursor(), Map.copyOf(handled)));
+        leave(Retries.STOP_TIMEOUT);
       } finally {
         accessLock.unlock();
       }
     }
   }
 
-  /**
-   * Handles and commits a page. If the page ends early, the next poll starts at the committed
-   * offsets, so that no record is skipped in the partitions that this member keeps.
-   */
-  private <E extends Exception> void handlePage(List<ConsumerRecord> page, RecordHandler<E> handler)
-      throws E {
-    if (page.isEmpty()) {
-      return;
-    }
-    GroupMember current = ensureJoined();
-    for (ConsumerRecord record : page) {
-      requestThread.throwIfWokenUp();
-      if (!current.session().isPageValid()) {
-        break;
-      }
-      handle(current, record, handler);
-      if (Thread.currentThread().isInterrupted()) {
-        // The handler may have reacted by returning without finishing.
-        throw Transport.interrupted(new InterruptedException());
-      }
-      handled.put(record.topicPartition(), record.offset() + 1);
-      lastPollNanos = System.nanoTime();
-    }
-    if (!current.session().isPageValid() || !current.commitCursorIfOwned()) {
-      current.commitPart(current.cursor(), Map.copyOf(handled));
-      current.rewind();
-    }
-    handled.clear();
-  }
-
   private <E extends Exception> void handle(
-      GroupMember current, ConsumerRecord record, RecordHandler<E> handler) throws E {
+      GroupMember current, List<ConsumerRecord> records, BatchHandler<E> handler) throws E {
     try {
-      handler.handle(record);
+      handler.handle(records);
     } catch (Throwable failure) {
       boolean isStopping =
           requestThread.isWokenUp()
               || failure instanceof InterruptedException
               || Thread.currentThread().isInterrupted();
-      if (!isStopping) {
-        current.recordFailure(record, failure);
+      if (!isStopping && records.size() == 1) {
+        current.recordFailure(records.getFirst(), failure);
       }
       throw failure;
+    }
+    // The handler may have reacted to an interrupt by returning without finishing.
+    throwIfInterrupted();
+  }
+
+  /**
+   * Confirms the records that the application has received, and then checks whether it must stop.
+   */
+  private void finishReturnedRecords() {
+    lastPollNanos = System.nanoTime();
+    if (member != null) {
+      member.finishTaken();
+    }
+    requestThread.throwIfWokenUp();
+    throwIfInterrupted();
+  }
+
+  private static void throwIfInterrupted() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw Transport.interrupted(new InterruptedException());
     }
   }
 
@@ -208,27 +220,27 @@ public final class OttlaConsumer implements AutoCloseable {
    * joins again.
    *
    * @param timeout the maximum time to wait for records
-   * @return the records, in order within each partition; empty if none arrived or no server
-   *     responded
+   * @return at most {@code maxPollRecords} records, in order within each partition; empty if none
+   *     arrived or no server responded
    * @throws OttlaException on a non-retriable failure, a wakeup or an interrupt
    */
   public List<ConsumerRecord> poll(Duration timeout) {
-    return callExclusively(() -> pollWithRetries(timeout));
+    return callExclusively(() -> {
+      finishReturnedRecords();
+      boolean hasRecords = (member != null && member.hasRecords()) || awaitPage(timeout);
+      return hasRecords ? ensureJoined().take(config.maxPollRecords) : List.of();
+    });
   }
 
-  private List<ConsumerRecord> pollWithRetries(Duration timeout) {
-    processed.putAll(positions);
-    processedCursor = member == null ? null : member.cursor();
-    lastPollReturnedRecords = false;
-    List<ConsumerRecord> records = List.of();
+  /** Moves to the next page that has records. Returns false if the timeout expires first. */
+  private boolean awaitPage(Duration timeout) {
+    boolean hasRecords;
     long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
     do {
-      if (awaitBackoff(deadlineNanos)) {
-        records = pollOnce(deadlineNanos);
-      }
+      hasRecords = awaitBackoff(deadlineNanos) && pollOnce(deadlineNanos);
       lastPollNanos = System.nanoTime();
-    } while (records.isEmpty() && lastPollNanos - deadlineNanos < 0);
-    return records;
+    } while (!hasRecords && lastPollNanos - deadlineNanos < 0);
+    return hasRecords;
   }
 
   /**
@@ -244,21 +256,16 @@ public final class OttlaConsumer implements AutoCloseable {
     return backoffNanos <= deadlineNanos - nowNanos;
   }
 
-  /** Returns no records after a retriable failure. */
-  private List<ConsumerRecord> pollOnce(long deadlineNanos) {
+  /** Returns whether the next page has records, and false after a retriable failure. */
+  private boolean pollOnce(long deadlineNanos) {
     // The session is measured from the start of a poll, so most of it must be left at its end.
     long maxWaitNanos = Math.min(MAX_POLL_WAIT.toNanos(), config.sessionTimeout.toNanos() / 3);
     long waitNanos = Math.max(0, Math.min(deadlineNanos - System.nanoTime(), maxWaitNanos));
     try {
-      GroupPage page = ensureJoined().poll(Duration.ofNanos(waitNanos));
+      GroupPage page = ensureJoined().nextPage(Duration.ofNanos(waitNanos));
       logFilterErrors(page);
-      List<ConsumerRecord> records = page.records();
-      lastPollReturnedRecords = !records.isEmpty();
-      records.forEach(record -> positions.put(record.topicPartition(), record.offset() + 1));
-      positions.keySet().retainAll(page.membership().owned());
-      processed.keySet().retainAll(positions.keySet());
       pollRetries = newRetries();
-      return records;
+      return !page.records().isEmpty();
     } catch (OttlaException e) {
       if (member != null && GroupMember.isUnknownMember(e)) {
         forgetMember();
@@ -266,17 +273,14 @@ public final class OttlaConsumer implements AutoCloseable {
         throw e;
       }
       nextPollNanos = System.nanoTime() + pollRetries.onFailure(e);
-      return List.of();
+      return false;
     }
   }
 
   /** Makes the next poll join as a new member, which starts at the committed offsets. */
   private void forgetMember() {
-    heartbeats.cancel(false);
+    backgroundTasks.forEach(task -> task.cancel(false));
     member = null;
-    positions.clear();
-    processed.clear();
-    processedCursor = null;
   }
 
   private static Retries newRetries() {
@@ -300,23 +304,20 @@ public final class OttlaConsumer implements AutoCloseable {
     if (member == null) {
       GroupMember joined = GroupMember.join(config, topics, requestThread);
       member = joined;
-      heartbeats =
-          requestThread.repeat(config.heartbeatInterval, transport -> keepAlive(joined, transport));
+      backgroundTasks =
+          List.of(
+              requestThread.repeat(
+                  config.heartbeatInterval, transport -> keepAlive(joined, transport)),
+              requestThread.repeat(config.commitInterval, joined::commitInBackground));
     }
     return member;
   }
 
-  /**
-   * Sends a heartbeat unless the application is stuck, and commits what {@link #run} has handled.
-   */
+  /** Sends a heartbeat unless the application is stuck. */
   private void keepAlive(GroupMember current, Transport transport) {
-    if (closed || System.nanoTime() - lastPollNanos > NANOSECONDS.convert(config.maxPollInterval)) {
-      return;
+    if (System.nanoTime() - lastPollNanos <= NANOSECONDS.convert(config.maxPollInterval)) {
+      current.heartbeat(transport);
     }
-    current.heartbeat(transport);
-    Map<TopicPartition, Long> offsets = Map.copyOf(handled);
-    current.commitPartOnce(transport, offsets);
-    offsets.forEach(handled::remove);
   }
 
   /**
@@ -327,7 +328,7 @@ public final class OttlaConsumer implements AutoCloseable {
   public void commitSync() {
     runExclusively(() -> {
       if (member != null) {
-        member.commit(member.commitRequest(), Retries.DEFAULT_TIMEOUT);
+        member.commitTaken();
       }
     });
   }
@@ -339,8 +340,7 @@ public final class OttlaConsumer implements AutoCloseable {
    * @param offsets the next offset to read, by assigned partition
    */
   public void commitSync(Map<TopicPartition, Long> offsets) {
-    runExclusively(() ->
-        ensureJoined().commit(ensureJoined().commitRequest(offsets), Retries.DEFAULT_TIMEOUT));
+    runExclusively(() -> ensureJoined().commit(offsets));
   }
 
   /**
@@ -350,12 +350,8 @@ public final class OttlaConsumer implements AutoCloseable {
    *     block
    */
   public CompletableFuture<Void> commitAsync() {
-    return callExclusively(() -> {
-      Request commit = member == null ? null : member.commitRequest();
-      return commit == null
-          ? CompletableFuture.completedFuture(null)
-          : requestThread.commitAsync(commit);
-    });
+    return callExclusively(
+        () -> member == null ? CompletableFuture.completedFuture(null) : member.commitTakenAsync());
   }
 
   /**
@@ -381,9 +377,9 @@ public final class OttlaConsumer implements AutoCloseable {
       if (config.autoCommit || request == null) {
         throw new IllegalStateException("commitWith() requires autoCommit(false) and a poll");
       }
-      ensureJoined().commit(request, Retries.DEFAULT_TIMEOUT);
+      ensureJoined().commit(request);
     } catch (OttlaException e) {
-      leave(Retries.STOP_TIMEOUT, this::autoCommit);
+      leave(Retries.STOP_TIMEOUT);
       throw e;
     }
   }
@@ -422,19 +418,20 @@ public final class OttlaConsumer implements AutoCloseable {
    */
   public void close(Duration timeout) {
     if (!closed) {
-      runExclusively(() -> leave(timeout, this::autoCommit));
+      runExclusively(() -> leave(timeout));
     }
   }
 
-  private void leave(Duration timeout, Consumer<GroupMember> lastCommit) {
+  private void leave(Duration timeout) {
     closed = true;
+    backgroundTasks.forEach(task -> task.cancel(false));
     // Clear the flag: a thread interrupted by shutdownNow() must still leave the group.
     boolean interrupted = Thread.interrupted();
     requestThread.beginClose(timeout);
     try (requestThread) {
       if (member != null) {
         try {
-          lastCommit.accept(member);
+          member.commitFinished();
         } finally {
           member.leave();
         }
@@ -448,17 +445,6 @@ public final class OttlaConsumer implements AutoCloseable {
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
-    }
-  }
-
-  private void autoCommit(GroupMember leaving) {
-    if (!config.autoCommit) {
-      return;
-    }
-    if (lastPollReturnedRecords) {
-      leaving.commitPart(processedCursor, processed);
-    } else {
-      leaving.commitCursorIfOwned();
     }
   }
 

@@ -241,7 +241,7 @@ public final class OttlaReader implements AutoCloseable {
         .query("wait_ms", request.maxWait().toMillis())
         .query("from", request.since() == null ? null : request.since().toEpochMilli())
         .query("until", request.until() == null ? null : request.until().toEpochMilli())
-        .header("Accept", "application/json")
+        .header("Accept", request.json() ? "application/json" : PageParser.ACCEPT)
         .maxWait(request.maxWait());
   }
 

@@ -7,7 +7,7 @@ import java.util.List;
 @Experimental
 public sealed interface Page permits PartitionPage, TopicPage, GroupPage {
   /** {@return the events, in order within each partition} */
-  List<JsonEvent> events();
+  List<ConsumerRecord> records();
 
   /** {@return the number of events that were skipped because the filter could not evaluate them} */
   long filterErrors();
@@ -17,9 +17,4 @@ public sealed interface Page permits PartitionPage, TopicPage, GroupPage {
    * even if this page is empty}
    */
   boolean scanLimitReached();
-
-  /** {@return the events as records} */
-  default List<ConsumerRecord> records() {
-    return events().stream().map(JsonEvent::record).toList();
-  }
 }

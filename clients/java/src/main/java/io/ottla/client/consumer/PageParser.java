@@ -1,11 +1,13 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.Header;
+import io.ottla.client.Internal;
 import io.ottla.client.OttlaException;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Json;
 import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Utf8;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -17,8 +19,16 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/** Parses a response that contains events, preserving the exact bytes of JSON values. */
-final class PageParser {
+/**
+ * Parses a response that contains events. Reads and polls get a binary page, whose events {@link
+ * BinaryEvents} decodes, and whose other fields are JSON. Jobs are always JSON, and the exact bytes
+ * of their values are preserved.
+ */
+@Internal
+public final class PageParser {
+  /** The {@code Accept} header of a read or poll. A server of version 1 responds with JSON. */
+  static final String ACCEPT = BinaryEvents.MEDIA_TYPE + ", application/json";
+
   private final JsonParser parser;
   private final byte[] body;
   private final List<Integer> deliveries = new ArrayList<>();
@@ -36,13 +46,32 @@ final class PageParser {
    * @param leases the lease of each event; empty unless they come from a take
    */
   record Parsed(
-      List<JsonEvent> events, List<Integer> deliveries, List<String> leases, Fields otherFields) {}
+      List<ConsumerRecord> events,
+      List<Integer> deliveries,
+      List<String> leases,
+      Fields otherFields) {}
 
   static Parsed read(Response response) {
-    return read(response.body());
+    if (!response.headers().allValues("Content-Type").contains(BinaryEvents.MEDIA_TYPE)) {
+      return readJson(response.body());
+    }
+    ByteBuffer page = ByteBuffer.wrap(response.body());
+    List<ConsumerRecord> events = BinaryEvents.read(page);
+    byte[] summary = Arrays.copyOfRange(page.array(), page.position(), page.limit());
+    return new Parsed(events, List.of(), List.of(), readJson(summary).otherFields());
   }
 
-  static Parsed read(byte[] body) {
+  /**
+   * {@return the events of a JSON response, in order}
+   *
+   * @param response a JSON object with the field {@code events}, in UTF-8
+   * @throws OttlaException if the response is malformed
+   */
+  public static List<ConsumerRecord> jsonEvents(byte[] response) {
+    return readJson(response).events();
+  }
+
+  private static Parsed readJson(byte[] body) {
     try (JsonParser parser = Json.parser(body)) {
       return new PageParser(parser, body).read();
     } catch (JacksonException | IllegalArgumentException e) {
@@ -51,7 +80,7 @@ final class PageParser {
   }
 
   private Parsed read() {
-    List<JsonEvent> events = new ArrayList<>();
+    List<ConsumerRecord> events = new ArrayList<>();
     Map<String, Object> fields = new HashMap<>();
     parser.nextToken();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
@@ -120,13 +149,12 @@ final class PageParser {
   }
 
   private static boolean isBlockedByTransaction(Fields fields) {
-
     long nextOffset = fields.number("next_offset");
     return fields.number("last_stable_offset") <= nextOffset
         && nextOffset < fields.number("end_offset");
   }
 
-  private JsonEvent readEvent() {
+  private ConsumerRecord readEvent() {
     int from = (int) parser.currentTokenLocation().getByteOffset();
     Map<String, Object> fields = new HashMap<>();
     byte[] rawKey = null;
@@ -152,20 +180,19 @@ final class PageParser {
     if (fields.containsKey("lease")) {
       leases.add(event.text("lease"));
     }
-    return new JsonEvent(
-        ConsumerRecord.builder(
-                event.text("topic"), event.integer("partition"), event.number("offset"))
-            .timestamp(event.number("timestamp"))
-            .key(fields.containsKey("key_schema_id") ? rawKey : bytes(event, "key"))
-            .value(rawValue == null ? bytes(event, "value") : rawValue)
-            .headers(headers(event))
-            .uid(event.text("uid"))
-            .cursor(event.optionalText("cursor"))
-            .schemaId(event.optionalInteger("schema_id"))
-            .decodeError(event.optionalText("decode_error"))
-            .keySchemaId(event.optionalInteger("key_schema_id"))
-            .build(),
-        Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
+    return ConsumerRecord.builder(
+            event.text("topic"), event.integer("partition"), event.number("offset"))
+        .timestamp(event.number("timestamp"))
+        .key(fields.containsKey("key_schema_id") ? rawKey : bytes(event, "key"))
+        .value(rawValue == null ? bytes(event, "value") : rawValue)
+        .headers(headers(event))
+        .uid(event.text("uid"))
+        .cursor(event.optionalText("cursor"))
+        .schemaId(event.optionalInteger("schema_id"))
+        .decodeError(event.optionalText("decode_error"))
+        .keySchemaId(event.optionalInteger("key_schema_id"))
+        .json(Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()))
+        .build();
   }
 
   private static List<Header> headers(Fields event) {

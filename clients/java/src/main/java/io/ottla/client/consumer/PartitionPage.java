@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The result of reading one partition. Immutable.
  *
- * @param events see {@link Page#events}
+ * @param records see {@link Page#records}
  * @param nextOffset the next offset to read
  * @param cursor the position for {@link OttlaReader#readAfter}
  * @param blockedByTransaction whether an open Kafka transaction keeps existing events at {@code
@@ -16,7 +16,7 @@ import java.util.List;
  */
 @Experimental
 public record PartitionPage(
-    List<JsonEvent> events,
+    List<ConsumerRecord> records,
     long nextOffset,
     String cursor,
     boolean blockedByTransaction,

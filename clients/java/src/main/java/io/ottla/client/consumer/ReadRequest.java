@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param newestFirst whether to read a key's events backwards
  * @param since the lowest timestamp, inclusive; or null. See {@link #withTimeRange}
  * @param until the exclusive end of the timestamps; null for an unbounded read
+ * @param json whether each record must have its {@link ConsumerRecord#json}
  */
 @Experimental
 public record ReadRequest(
@@ -38,7 +39,8 @@ public record ReadRequest(
     @Nullable String keyBase64,
     boolean newestFirst,
     @Nullable Instant since,
-    @Nullable Instant until) {
+    @Nullable Instant until,
+    boolean json) {
 
   /**
    * Creates a request without a filter.
@@ -51,7 +53,9 @@ public record ReadRequest(
    */
   public ReadRequest(
       @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
-    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false, null, null, false, null, null);
+    this(
+        cluster, topic, maxEvents, maxBytes, maxWait, null, false, null, null, false, null, null,
+        false);
   }
 
   /**
@@ -134,6 +138,16 @@ public record ReadRequest(
     });
   }
 
+  /**
+   * {@return a copy of this request that does or does not ask for the JSON of each event}
+   *
+   * @param needsJson true for {@link ConsumerRecord#json}, which makes the read several times
+   *     slower
+   */
+  public ReadRequest withJson(boolean needsJson) {
+    return with(copy -> copy.json = needsJson);
+  }
+
   private ReadRequest with(Consumer<Options> change) {
     Options copy = new Options(this);
     change.accept(copy);
@@ -149,7 +163,8 @@ public record ReadRequest(
         copy.keyBase64,
         copy.newestFirst,
         copy.since,
-        copy.until);
+        copy.until,
+        copy.json);
   }
 
   /** A mutable copy of the components that can be changed. */
@@ -162,6 +177,7 @@ public record ReadRequest(
     boolean newestFirst;
     @Nullable Instant since;
     @Nullable Instant until;
+    boolean json;
 
     Options(ReadRequest request) {
       maxWait = request.maxWait;
@@ -172,6 +188,7 @@ public record ReadRequest(
       newestFirst = request.newestFirst;
       since = request.since;
       until = request.until;
+      json = request.json;
     }
   }
 }

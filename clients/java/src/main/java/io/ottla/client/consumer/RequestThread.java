@@ -4,13 +4,13 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
-import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,14 +21,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends all of a consumer's requests sequentially on one background thread. An older commit can
- * therefore never be sent after a newer one, or after the poll that releases its partitions. Not
- * thread-safe, except for {@link #wakeup}.
+ * Sends a consumer's requests sequentially on one background thread. An older commit can therefore
+ * never be sent after a newer one, or after the poll that releases its partitions. Only the poll
+ * that fetches ahead has a second thread. Not thread-safe, except for {@link #wakeup}.
  */
 final class RequestThread implements AutoCloseable {
   private final Transport transport;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(Transport.daemonThreadFactory("ottla-consumer"));
+  private final ExecutorService fetchExecutor =
+      Executors.newSingleThreadExecutor(Transport.daemonThreadFactory("ottla-consumer-fetch"));
   private volatile boolean wakeupRequested;
   private volatile Future<?> awaitedTask = CompletableFuture.completedFuture(null);
 
@@ -38,7 +40,8 @@ final class RequestThread implements AutoCloseable {
   private long closeDeadlineNanos = System.nanoTime() + Long.MAX_VALUE;
 
   // The latest asynchronous commit that has not been sent yet; null if there is none.
-  private final AtomicReference<@Nullable Request> pendingCommit = new AtomicReference<>();
+  private final AtomicReference<@Nullable Consumer<Transport>> pendingCommit =
+      new AtomicReference<>();
   private CompletableFuture<Void> commitFuture = CompletableFuture.completedFuture(null);
 
   RequestThread(ServerAddress server) {
@@ -50,11 +53,22 @@ final class RequestThread implements AutoCloseable {
     return await(executor.submit(() -> requests.apply(transport)));
   }
 
+  /** Like {@link #call}, without a result. */
+  void run(Consumer<Transport> requests) {
+    await(executor.submit(() -> requests.accept(transport)));
+  }
+
+  /** Starts a request that is not ordered with the others. */
+  <T> Future<T> submitConcurrently(Function<Transport, T> request) {
+    return fetchExecutor.submit(() -> request.apply(transport));
+  }
+
   void pause(long nanos) {
     await(executor.schedule(() -> true, nanos, NANOSECONDS));
   }
 
-  private <T> T await(Future<T> task) {
+  /** Blocks for the result of a task, and cancels it at a wakeup or an interrupt. */
+  <T> T await(Future<T> task) {
     awaitedTask = task;
     try {
       throwIfWokenUp();
@@ -75,12 +89,9 @@ final class RequestThread implements AutoCloseable {
   }
 
   /** Queues a commit, replacing any older commit that has not been sent yet. Does not retry. */
-  CompletableFuture<Void> commitAsync(Request commit) {
+  CompletableFuture<Void> commitAsync(Consumer<Transport> commit) {
     if (pendingCommit.getAndSet(commit) == null) {
-      Runnable send =
-          () ->
-              transport.call(
-                  Objects.requireNonNull(pendingCommit.getAndSet(null)), GroupMember::parseCommit);
+      Runnable send = () -> Objects.requireNonNull(pendingCommit.getAndSet(null)).accept(transport);
       commitFuture = CompletableFuture.runAsync(send, executor);
     }
     return commitFuture.copy();
@@ -137,6 +148,7 @@ final class RequestThread implements AutoCloseable {
   @Override
   public void close() {
     executor.shutdownNow();
+    fetchExecutor.shutdownNow();
     commitFuture.completeExceptionally(OttlaException.of("closed", "The consumer is closed."));
     transport.close();
   }

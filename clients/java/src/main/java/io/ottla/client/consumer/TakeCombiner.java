@@ -63,9 +63,9 @@ final class TakeCombiner {
    * @param attempt the attempt number, starting at 1
    * @param timeLimitMs the queue's time limit, or 0 if it has none
    */
-  record Delivery(JsonEvent event, int attempt, Lease lease, long timeLimitMs) {
+  record Delivery(ConsumerRecord event, int attempt, Lease lease, long timeLimitMs) {
     TopicPartition partition() {
-      return new TopicPartition(event.record().topic(), event.record().partition());
+      return event.topicPartition();
     }
   }
 
@@ -219,7 +219,7 @@ final class TakeCombiner {
     Fields fields = response.otherFields();
     List<Delivery> deliveries = new ArrayList<>();
     for (int i = 0; i < response.events().size(); i++) {
-      ConsumerRecord event = response.events().get(i).record();
+      ConsumerRecord event = response.events().get(i);
       int attempt = response.deliveries().get(i);
       String label =
           "queue=%s topic=%s partition=%s offset=%s delivery=%s"

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The result of reading all partitions of a topic. Immutable.
  *
- * @param events see {@link Page#events}
+ * @param records see {@link Page#records}
  * @param cursor the cursor for the next read
  * @param skipped the offsets that were deleted before they were read
  * @param filterErrors see {@link Page#filterErrors}
@@ -16,7 +16,7 @@ import java.util.List;
  */
 @Experimental
 public record TopicPage(
-    List<JsonEvent> events,
+    List<ConsumerRecord> records,
     String cursor,
     List<SkippedRange> skipped,
     long filterErrors,

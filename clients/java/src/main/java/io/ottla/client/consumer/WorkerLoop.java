@@ -5,6 +5,7 @@ import io.ottla.client.consumer.TakeCombiner.Delivery;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Retries;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -114,8 +115,12 @@ final class WorkerLoop implements Runnable {
 
   private void process(Delivery delivery) {
     Lease lease = delivery.lease();
+    byte[] json = Objects.requireNonNull(delivery.event().json());
     Outcome outcome =
-        handle(new Job(delivery.event(), delivery.attempt(), lease), lease, delivery.timeLimitMs());
+        handle(
+            new Job(delivery.event(), json, delivery.attempt(), lease),
+            lease,
+            delivery.timeLimitMs());
     if (lease.isAccepted()) {
       return;
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests a group member that consumes a topic with three partitions. Each value encodes its
- * position: 203 is partition 2, offset 3.
+ * position: 203 is partition 2, offset 3. It sends no periodic heartbeats or commits.
  */
 class GroupMemberTest {
 
@@ -35,7 +35,11 @@ class GroupMemberTest {
   }
 
   private ConsumerConfig.Builder config() {
-    return ConsumerConfig.builder(server.url().toString()).group("g").autoCommit(false);
+    return ConsumerConfig.builder(server.url().toString())
+        .group("g")
+        .autoCommit(false)
+        .sessionTimeout(Duration.ofMinutes(59))
+        .heartbeatInterval(Duration.ofMinutes(15));
   }
 
   private void openConsumer(ConsumerConfig.Builder config) {
@@ -189,7 +193,7 @@ class GroupMemberTest {
     consumer.close(HangTimeout.DURATION);
 
     assertThat(group.committed).containsEntry(0, 2L);
-    assertThat(server.received("POST /offset").getLast().json()).containsKeys("cursor", "offsets");
+    assertThat(group.committed).as("committed before its release").containsEntry(1, 2L);
   }
 
   @Test

@@ -297,13 +297,13 @@ class OttlaConsumerTest {
   @Test
   void pollRequestIncludesConfiguredOptions() {
     addNumbers(1);
-    openConsumer(config().autoCommit(true).maxPollRecords(7));
+    openConsumer(config().raw(true).maxPollRecords(7));
 
     poll();
 
     RecordedRequest pollRequest = server.received("GET /events").get(0);
     assertThat(FakeTopic.parameters(pollRequest))
-        .containsEntry("auto_commit", "true")
+        .containsEntry("raw", "true")
         .containsEntry("max_events", "7");
   }
 }

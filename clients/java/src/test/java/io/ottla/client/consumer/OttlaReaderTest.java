@@ -56,14 +56,14 @@ class OttlaReaderTest {
     PartitionPage fromOffset = reader.read(REQUEST, 2, 7);
     PartitionPage fromEnd = reader.read(REQUEST, 2, "latest");
 
-    assertThat(fromOffset.events())
+    assertThat(fromOffset.records())
         .extracting(event -> new String(event.json(), StandardCharsets.UTF_8))
         .isEqualTo(events);
-    assertThat(fromOffset.events())
-        .extracting(event -> event.record().valueText())
+    assertThat(fromOffset.records())
+        .extracting(event -> event.valueText())
         .containsExactly("[1,\n\r2]", "\"]\"");
     assertThat(fromOffset.nextOffset()).isEqualTo(9);
-    assertThat(fromEnd.events()).isEmpty();
+    assertThat(fromEnd.records()).isEmpty();
     assertThat(fromEnd.nextOffset()).isEqualTo(9);
   }
 

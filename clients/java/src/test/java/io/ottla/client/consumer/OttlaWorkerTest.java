@@ -112,7 +112,7 @@ class OttlaWorkerTest {
     assertThat(results).extracting(ProducerRecord::topic).containsExactly("out");
     assertThatThrownBy(() -> job.acceptWith(List.of())).isInstanceOf(IllegalStateException.class);
     String page = "{\"events\":[" + new String(job.json(), StandardCharsets.UTF_8) + "]}";
-    assertThat(JsonEvent.parseAll(page.getBytes(StandardCharsets.UTF_8)).getFirst().record())
+    assertThat(PageParser.jsonEvents(page.getBytes(StandardCharsets.UTF_8)).getFirst())
         .isEqualTo(event);
   }
 }

@@ -23,6 +23,7 @@ public final class FakeGroup {
   private final Map<Integer, Long> positions = new TreeMap<>();
   private Set<Integer> announced = Set.of();
   private String offsetReset = "earliest";
+  private String key = "";
 
   /** Installs the group's endpoints on the server and assigns all partitions to the member. */
   public FakeGroup(InMemoryServer server, int partitions) {
@@ -41,6 +42,11 @@ public final class FakeGroup {
   /** Appends {@code count} events, each with the value {@code 100 * partition + offset}. */
   public synchronized void append(int partition, int count) {
     endOffsets.merge(partition, count, Integer::sum);
+  }
+
+  /** Gives each event a key of this size, so that {@code max_bytes} limits a page. */
+  public synchronized void padEvents(int keyBytes) {
+    key = "k".repeat(keyBytes);
   }
 
   /** Removes a partition from the member immediately, as if its session had expired. */
@@ -89,6 +95,11 @@ public final class FakeGroup {
   /** Returns up to {@code max_events} events and advances the positions. */
   public synchronized Reply poll(RecordedRequest request) {
     Map<String, Object> body = request.json();
+    if (body.get("auto_commit").equals(true) && body.get("cursor") instanceof String cursor) {
+      Map<Integer, Long> offsets = parseCursor(cursor);
+      offsets.keySet().removeIf(partition -> !isOwned(partition));
+      offsets.forEach((partition, offset) -> committed.merge(partition, offset, Math::max));
+    }
     // A poll releases the partitions that the previous one has announced.
     revoking.removeAll(announced);
     announced = Set.copyOf(revoking);
@@ -96,14 +107,13 @@ public final class FakeGroup {
     if (body.get("cursor") instanceof String cursor) {
       positions.putAll(parseCursor(cursor));
     }
-    positions
-        .keySet()
-        .removeIf(partition -> !assigned.contains(partition) && !revoking.contains(partition));
+    positions.keySet().removeIf(partition -> !isOwned(partition));
     List<Object> events = new ArrayList<>();
+    long maxEvents =
+        Math.min((Long) body.get("max_events"), (Long) body.get("max_bytes") / (key.length() + 1));
     for (int partition : assigned) {
       long offset = resolvePosition(partition);
-
-      while (offset < endOffsets.get(partition) && events.size() < (Long) body.get("max_events")) {
+      while (offset < endOffsets.get(partition) && events.size() < maxEvents) {
         events.add(event(partition, offset++));
       }
       positions.put(partition, offset);
@@ -128,7 +138,7 @@ public final class FakeGroup {
     return positions.get(partition);
   }
 
-  private static Map<String, Object> event(int partition, long offset) {
+  private Map<String, Object> event(int partition, long offset) {
     return Map.of(
         "topic",
         "t",
@@ -140,6 +150,8 @@ public final class FakeGroup {
         "u",
         "timestamp",
         7,
+        "key",
+        key,
         "value",
         100L * partition + offset);
   }
@@ -183,11 +195,12 @@ public final class FakeGroup {
                     partition, offset, byCursor ? Math::max : (previous, updated) -> updated)));
   }
 
+  private boolean isOwned(int partition) {
+    return assigned.contains(partition) || revoking.contains(partition);
+  }
+
   private Reply applyIfOwned(Map<Integer, Long> offsets, Runnable change) {
-    Set<Integer> unowned = new TreeSet<>(offsets.keySet());
-    unowned.removeAll(assigned);
-    unowned.removeAll(revoking);
-    if (!unowned.isEmpty()) {
+    if (!offsets.keySet().stream().allMatch(this::isOwned)) {
       return Reply.problem(409, "not_assigned", false, null);
     }
     change.run();

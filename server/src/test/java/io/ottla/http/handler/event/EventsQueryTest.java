@@ -30,6 +30,19 @@ class EventsQueryTest {
         TestRequests.anonymous(List.of(), query, TestHeaders.of(headers), new byte[0], 0));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "application/vnd.ottla.page, BINARY",
+    "'application/vnd.ottla.page, application/json', BINARY",
+    "'application/json, application/vnd.ottla.page', JSON",
+    "application/*, JSON",
+    "'application/json;q=0, */*', LINES"
+  })
+  void binaryPageIsSentOnlyOnRequest(String accept, EventsQuery.ResponseFormat format)
+      throws Exception {
+    assertThat(read(Map.of("Accept", accept), "offset", "0").format()).isEqualTo(format);
+  }
+
   @Test
   void capsWaitBelowTypicalProxyTimeout() throws Exception {
     Duration uncapped = read(Map.of(), "wait_ms", "50000").fetchRequest().limits().maxWait();
