@@ -80,7 +80,7 @@ final class EventJson {
     }
     if (record.value() == null) {
       writeField(out, "value", "null".getBytes(StandardCharsets.UTF_8));
-    } else if (JsonText.isSingleValue(record.value())) {
+    } else if (record.hasJsonValue()) {
       writeField(out, "value", record.value());
     } else {
       writeField(

@@ -31,6 +31,9 @@ public final class ProducerRecord {
   private final @Nullable Integer schemaId;
   private final @Nullable Integer keySchemaId;
 
+  /** Whether the value is already known to pass {@link JsonText#isSingleValue(byte[])}. */
+  private final boolean isKnownJson;
+
   /** The fields of a record that is being created. One owner at a time. */
   private static final class Draft {
     final String topic;
@@ -43,6 +46,7 @@ public final class ProducerRecord {
     long delayMs;
     @Nullable Integer schemaId;
     @Nullable Integer keySchemaId;
+    boolean isKnownJson;
 
     Draft(
         String topic,
@@ -73,6 +77,7 @@ public final class ProducerRecord {
     delayMs = draft.delayMs;
     schemaId = draft.schemaId;
     keySchemaId = draft.keySchemaId;
+    isKnownJson = draft.isKnownJson;
   }
 
   /**
@@ -119,10 +124,12 @@ public final class ProducerRecord {
    *     or if it or the key has an unpaired surrogate
    */
   public static ProducerRecord ofJson(String topic, @Nullable String key, String json) {
-    return of(
-        topic,
-        key == null ? null : Utf8.encode(key),
-        Utf8.encode(JsonText.validate(Objects.requireNonNull(json, "json"))));
+    String text = Objects.requireNonNull(json, "json").strip();
+    boolean isInline = JsonText.isSingleValue(text);
+    byte[] value = Utf8.encode(isInline ? text : JsonText.validate(text));
+    Draft draft = of(topic, key == null ? null : Utf8.encode(key), value).toDraft();
+    draft.isKnownJson = isInline;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -251,7 +258,13 @@ public final class ProducerRecord {
     draft.delayMs = delayMs;
     draft.schemaId = schemaId;
     draft.keySchemaId = keySchemaId;
+    draft.isKnownJson = isKnownJson;
     return draft;
+  }
+
+  /** Returns whether the value can be sent as inline JSON. */
+  boolean hasJsonValue() {
+    return isKnownJson || (value != null && JsonText.isSingleValue(value));
   }
 
   /**

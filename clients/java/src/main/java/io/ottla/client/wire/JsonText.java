@@ -59,8 +59,17 @@ public final class JsonText {
     if (StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), text, true).isError()) {
       return false;
     }
+    return isInline(text.array(), text.position());
+  }
+
+  /** Like {@link #isSingleValue(byte[])}, for text without surrounding whitespace. */
+  public static boolean isSingleValue(String stripped) {
+    return !stripped.equals("null") && isInline(stripped.toCharArray(), stripped.length());
+  }
+
+  private static boolean isInline(char[] text, int size) {
     try {
-      return isSingleValue(INLINE_LIMITS, text.array(), text.position());
+      return isSingleValue(INLINE_LIMITS, text, size);
     } catch (JacksonException e) {
       return false;
     }
@@ -109,7 +118,6 @@ public final class JsonText {
 
   /** Returns whether a property name contains an unpaired surrogate, which parsers may reject. */
   private static boolean hasUnpairedSurrogate(String name) {
-    return name.codePoints()
-        .anyMatch(codePoint -> Character.getType(codePoint) == Character.SURROGATE);
+    return Utf8.indexOfUnpairedSurrogate(name) >= 0;
   }
 }

@@ -55,16 +55,25 @@ public final class Utf8 {
    *     would replace with a question mark
    */
   public static String requireEncodable(String text) {
+    int index = indexOfUnpairedSurrogate(text);
+    if (index >= 0) {
+      throw new IllegalArgumentException(
+          "The text has an unpaired surrogate at index " + index + ".");
+    }
+    return text;
+  }
+
+  /** Returns the index of the first unpaired surrogate, or -1 if there is none. */
+  static int indexOfUnpairedSurrogate(String text) {
     int index = 0;
     while (index < text.length()) {
       int codePoint = text.codePointAt(index);
       if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
-        throw new IllegalArgumentException(
-            "The text has an unpaired surrogate at index " + index + ".");
+        return index;
       }
       index += Character.charCount(codePoint);
     }
-    return text;
+    return -1;
   }
 
   public static boolean isValid(byte[] bytes) {
