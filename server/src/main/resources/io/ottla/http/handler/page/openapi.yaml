@@ -1886,7 +1886,7 @@ paths:
           in: query
           description: |
             With `application/x-ndjson`: whether to include `{"cursor":"…"}` lines, which mark positions to resume from.
-            With `application/json`, and `partition=all` or a key: whether each event has a `cursor`.
+            With JSON or a binary page, and `partition=all` or a key: whether each event has a `cursor`.
           schema: {type: boolean, default: false}
         - name: lastEventId
           in: query
@@ -1966,6 +1966,24 @@ paths:
                       - {topic: liked, partition: 0, offset: 0, timestamp: 1797613194167, key: u2, value: {any: json}, headers: {},
                          uid: 5f1c9be27a04d863-0-0-27d3b9a5}
                     cursor: AQEz4vni0Kg0Ac8JKruNskCLuFcxN--04vIEAAEBAQEAAgEAAwEATCYRTw
+            application/vnd.ottla.page:
+              schema:
+                type: string
+                format: binary
+                x-stability: experimental
+                description: |
+                  A binary page, in which keys and values have lengths. Integers are big-endian, and a length or schema id of -1 stands for
+                  null. A key or value is JSON if its schema id is set, and otherwise the stored bytes. The summary is an `Events` object
+                  with an empty list of `events`.
+
+                  ```
+                  page    int32 count | run * count | summary
+                  run     bytes topic | int32 partition | int32 count | event * count
+                  event   int64 offset | int64 timestamp | bytes uid | bytes cursor
+                          | int32 key_schema_id | bytes key | int32 schema_id | bytes value
+                          | bytes decode_error | int32 count | (bytes name | bytes value) * count
+                  bytes   int32 length | that many bytes
+                  ```
             application/x-ndjson:
               schema: {type: string, description: 'One `Line` per line. With `follow=true`, empty lines keep the connection alive.'}
               x-line-schema: {$ref: '#/components/schemas/Line'}
