@@ -14,7 +14,7 @@ import io.ottla.client.consumer.GroupSession;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -233,7 +233,7 @@ final class GroupConsumeLoop {
   /** Prints the events below the end offsets, and returns whether any were printed. */
   private boolean print(GroupPage page, @Nullable Map<Integer, Long> endOffsets) {
     printer.reportFilterErrors(page);
-    Map<TopicPartition, Long> bufferedOffsets = new LinkedHashMap<>();
+    Map<Integer, ConsumerRecord> lastBuffered = new HashMap<>();
     int bufferedBytes = 0;
     boolean printedAny = false;
     for (ConsumerRecord event : page.records()) {
@@ -244,24 +244,26 @@ final class GroupConsumeLoop {
         printer.print(event);
         bufferedBytes += event.sizeBytes();
         printedAny = true;
-        bufferedOffsets.put(event.topicPartition(), event.offset() + 1);
+        lastBuffered.put(event.partition(), event);
       } else {
         printedAll = false;
       }
       if (bufferedBytes >= FLUSH_BYTES) {
-        flush(bufferedOffsets);
+        flush(lastBuffered);
         bufferedBytes = 0;
       }
     }
-    flush(bufferedOffsets);
+    flush(lastBuffered);
     return printedAny;
   }
 
   /** Flushes the output. Only then may the offsets of its events be committed. */
-  private void flush(Map<TopicPartition, Long> bufferedOffsets) {
+  private void flush(Map<Integer, ConsumerRecord> lastBuffered) {
     printer.flush();
-    uncommittedOffsets.putAll(bufferedOffsets);
-    bufferedOffsets.clear();
+    lastBuffered
+        .values()
+        .forEach(event -> uncommittedOffsets.put(event.topicPartition(), event.offset() + 1));
+    lastBuffered.clear();
   }
 
   /**
