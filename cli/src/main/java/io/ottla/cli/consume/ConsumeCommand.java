@@ -487,7 +487,6 @@ public final class ConsumeCommand extends ServerCommand {
     GroupConsumeLoop loop =
         new GroupConsumeLoop(
             context.reader(),
-            context.readAhead(),
             context.admin(),
             request(context, MAX_FETCH_BYTES),
             context.retrier(),

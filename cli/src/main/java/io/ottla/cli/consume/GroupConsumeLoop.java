@@ -47,7 +47,6 @@ final class GroupConsumeLoop {
       Set.of("consumer_not_found", "group_not_found");
 
   private final OttlaReader reader;
-  private final ReadAhead readAhead;
   private final OttlaAdmin admin;
   private final ReadRequest request;
   private final Retrier retrier;
@@ -55,6 +54,7 @@ final class GroupConsumeLoop {
   private final Console console;
   private final Duration heartbeatInterval;
   private final GroupSession session = new GroupSession(GroupSession.DEFAULT_TIMEOUT);
+  private final ReadAhead readAhead = new ReadAhead();
   private final CountDownLatch stopped = new CountDownLatch(1);
 
   /**
@@ -72,7 +72,6 @@ final class GroupConsumeLoop {
 
   GroupConsumeLoop(
       OttlaReader reader,
-      ReadAhead readAhead,
       OttlaAdmin admin,
       ReadRequest request,
       Retrier retrier,
@@ -80,7 +79,6 @@ final class GroupConsumeLoop {
       Console console,
       Duration heartbeatInterval) {
     this.reader = reader;
-    this.readAhead = readAhead;
     this.admin = admin;
     this.request = request;
     this.retrier = retrier;
@@ -124,6 +122,7 @@ final class GroupConsumeLoop {
       commit();
       // A poll that arrives after the member has left would add it again.
       ReadAhead.await(pageAhead);
+      readAhead.close();
       leave();
     }
     return allCommitted;

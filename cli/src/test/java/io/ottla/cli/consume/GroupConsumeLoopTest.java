@@ -85,11 +85,9 @@ class GroupConsumeLoopTest {
     var request = new ReadRequest(null, "t", 9, 50_000, Duration.ZERO);
     var address = ServerAddress.of(server.url().toString());
     try (var reader = new OttlaReader(address, Duration.ZERO);
-        var admin = new OttlaAdmin(address);
-        var readAhead = new ReadAhead()) {
+        var admin = new OttlaAdmin(address)) {
       new GroupConsumeLoop(
               reader,
-              readAhead,
               admin,
               request,
               Retrier.withoutTimeout(console),
