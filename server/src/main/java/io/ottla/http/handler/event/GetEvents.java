@@ -96,15 +96,21 @@ public final class GetEvents implements RequestHandler {
     return Reply.json(
         200,
         switch (query.source()) {
-          case PARTITION -> ReadJson.encodeFetch(reader.fetch(query.fetchRequest()), asText);
+          case PARTITION -> {
+            FetchResult result = reader.fetch(query.fetchRequest());
+            yield ReadJson.encodeFetch(result, result.records(), asText);
+          }
           case TOPIC -> {
             TopicRequest request = query.topicRequest();
             TopicEvents result = reader.poll(request);
             yield includeCursors
                 ? ReadJson.encodeTopicWithCursors(result, request.limits())
-                : ReadJson.encodeTopic(result, asText);
+                : ReadJson.encodeTopic(result, result.records(), result.cursor().encode(), asText);
           }
-          case CONSUMER -> ReadJson.encodePoll(reader.poll(query.pollRequest(), client), asText);
+          case CONSUMER -> {
+            PollResult result = reader.poll(query.pollRequest(), client);
+            yield ReadJson.encodePoll(result, result.records(), asText);
+          }
         });
   }
 

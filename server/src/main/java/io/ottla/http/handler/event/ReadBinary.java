@@ -12,7 +12,6 @@ import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.reader.EventUids;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
-import io.ottla.state.group.cursor.Cursor;
 import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
@@ -43,7 +42,6 @@ final class ReadBinary {
   private static final int ABSENT = -1;
   private static final int RUN_OVERHEAD_BYTES = 12;
   private static final int EVENT_OVERHEAD_BYTES = 100;
-  private static final int CURSOR_OVERHEAD_BYTES = 16;
 
   private final JsonBuffer out;
   private final ByteBuffer number = ByteBuffer.allocate(Long.BYTES);
@@ -63,73 +61,35 @@ final class ReadBinary {
   }
 
   static JsonBuffer encodeFetch(FetchResult result) {
-    var summary =
-        new FetchResult(
-            result.cluster(),
-            result.topic(),
-            result.partition(),
-            List.of(),
-            result.startOffset(),
-            result.nextOffset(),
-            result.leaderEpoch(),
-            result.offsets(),
-            result.fromLeader(),
-            result.scan());
     var run = new PartitionRecords(result.topic(), result.partition(), result.runs());
-    return encode(List.of(run), ReadJson.encodeFetch(summary, false));
+    return encode(List.of(run), ReadJson.encodeFetch(result, List.of(), false));
   }
 
   static JsonBuffer encodePoll(PollResult result) {
-    var summary =
-        new PollResult(
-            result.cluster(),
-            result.consumerId(),
-            result.group(),
-            result.generation(),
-            result.assignment(),
-            result.revoking(),
-            List.of(),
-            result.cursor(),
-            result.ids(),
-            result.skipped(),
-            result.scan());
-    return encode(result.records(), ReadJson.encodePoll(summary, false));
+    return encode(result.records(), ReadJson.encodePoll(result, List.of(), false));
   }
 
   static JsonBuffer encodeTopic(TopicEvents result) {
-    return encode(result.records(), summaryOf(result, result.cursor()));
+    return encode(result.records(), summaryOf(result, result.cursor().encode()));
   }
 
-  /** Ends the page early under the same conditions as {@link ReadJson#encodeTopicWithCursors}. */
+  /** May end the page early; see {@link ReadJson#reserveCursors}. */
   static JsonBuffer encodeTopicWithCursors(TopicEvents result, ReadLimits limits) {
-    int cursorBytes = result.cursor().encode().length() + CURSOR_OVERHEAD_BYTES;
+    int cursorBytes = result.cursor().encode().length() + ReadJson.CURSOR_OVERHEAD_BYTES;
     int available = result.records().stream().mapToInt(run -> run.records().size()).sum();
-    int count = Math.min(available, Math.max(1, limits.maxBytes() / cursorBytes));
-    if (count > 1 && !limits.memory().tryReserve((long) count * cursorBytes)) {
-      count = 1;
-    }
+    int count = ReadJson.reserveCursors(available, cursorBytes, limits);
 
-    JsonBuffer summary = summaryOf(result, result.cursor());
+    JsonBuffer summary = summaryOf(result, result.cursor().encode());
     var page = new ReadBinary(result.records(), summary.lengthBytes() + count * cursorBytes);
     page.writeRuns(result.records(), count, result.ids());
     if (count < available && page.cursor != null) {
-      summary = summaryOf(result, Cursor.decode(new String(page.cursor, US_ASCII)).orElseThrow());
+      summary = summaryOf(result, new String(page.cursor, US_ASCII));
     }
     return page.out.raw(summary.array(), 0, summary.lengthBytes());
   }
 
-  private static JsonBuffer summaryOf(TopicEvents result, Cursor cursor) {
-    var summary =
-        new TopicEvents(
-            result.cluster(),
-            result.topic(),
-            List.of(),
-            cursor,
-            result.ids(),
-            result.skipped(),
-            result.scan(),
-            result.isFull());
-    return ReadJson.encodeTopic(summary, false);
+  private static JsonBuffer summaryOf(TopicEvents result, String cursor) {
+    return ReadJson.encodeTopic(result, List.of(), cursor, false);
   }
 
   private static JsonBuffer encode(List<PartitionRecords> runs, JsonBuffer summary) {

@@ -22,17 +22,17 @@ import java.util.List;
 final class ReadJson {
   private static final int RESPONSE_OVERHEAD_BYTES = 512;
   private static final int EVENT_OVERHEAD_BYTES = 176;
-  private static final int CURSOR_OVERHEAD_BYTES = 16;
+  static final int CURSOR_OVERHEAD_BYTES = 16;
 
   private ReadJson() {}
 
-  static JsonBuffer encodeFetch(FetchResult result, boolean asText) {
-    JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + estimateSize(result.records()));
+  static JsonBuffer encodeFetch(FetchResult result, List<StoredRecord> records, boolean asText) {
+    JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + estimateSize(records));
     out.raw("{\"topic\":").string(result.topic().name());
     out.raw(",\"cluster\":").string(result.cluster());
     out.raw(",\"partition\":").number(result.partition());
     out.raw(",\"events\":[");
-    writeEvents(out, result.topic(), result.partition(), result.records(), false, asText);
+    writeEvents(out, result.topic(), result.partition(), records, false, asText);
     out.raw("],\"next_offset\":").number(result.nextOffset());
     out.raw(",\"end_offset\":").number(result.offsets().logEndOffset());
     out.raw(",\"last_stable_offset\":").number(result.offsets().lastStableOffset());
@@ -42,8 +42,8 @@ final class ReadJson {
     return out.raw(result.fromLeader() ? "}" : ",\"from_leader\":false}");
   }
 
-  static JsonBuffer encodePoll(PollResult result, boolean asText) {
-    JsonBuffer out = new JsonBuffer(estimatePageSize(result.records()));
+  static JsonBuffer encodePoll(PollResult result, List<PartitionRecords> records, boolean asText) {
+    JsonBuffer out = new JsonBuffer(estimatePageSize(records));
     out.raw("{\"consumer_id\":").number(result.consumerId());
     out.raw(",\"group\":").string(result.group());
     out.raw(",\"cluster\":").string(result.cluster());
@@ -52,33 +52,37 @@ final class ReadJson {
     writePartitions(out, result.assignment());
     out.raw(",\"revoking\":");
     writePartitions(out, result.revoking());
-    writeEventsAndCursor(out, result.records(), result.cursor(), result.skipped(), asText);
+    writeEventsAndCursor(out, records, result.cursor(), result.skipped(), asText);
     writeScan(out, result.scan());
     return out.raw('}');
   }
 
-  static JsonBuffer encodeTopic(TopicEvents result, boolean asText) {
-    JsonBuffer out = new JsonBuffer(estimatePageSize(result.records()));
+  static JsonBuffer encodeTopic(
+      TopicEvents result, List<PartitionRecords> records, String cursor, boolean asText) {
+    JsonBuffer out = new JsonBuffer(estimatePageSize(records));
     out.raw("{\"topic\":").string(result.topic());
     out.raw(",\"cluster\":").string(result.cluster());
-    writeEventsAndCursor(out, result.records(), result.cursor().encode(), result.skipped(), asText);
+    writeEventsAndCursor(out, records, cursor, result.skipped(), asText);
     writeScan(out, result.scan());
     return out.raw('}');
   }
 
   /**
-   * Encodes a page in which each event has the cursor after it. A cursor grows with the number of
-   * partitions, so the page ends early if the cursors alone would exceed {@code max_bytes}, or if
-   * there is no memory for them.
+   * Returns how many events of a page may have their cursor, and reserves memory for those. A
+   * cursor grows with the number of partitions, so a page ends early if the cursors alone would
+   * exceed {@code max_bytes}, or if there is no memory for them.
    */
+  static int reserveCursors(int available, int cursorBytes, ReadLimits limits) {
+    int count = Math.min(available, Math.max(1, limits.maxBytes() / cursorBytes));
+    return count > 1 && !limits.memory().tryReserve((long) count * cursorBytes) ? 1 : count;
+  }
+
+  /** Encodes a page in which each event has the cursor after it. */
   static JsonBuffer encodeTopicWithCursors(TopicEvents result, ReadLimits limits) {
     String pageCursor = result.cursor().encode();
     int cursorBytes = pageCursor.length() + CURSOR_OVERHEAD_BYTES;
     int available = result.records().stream().mapToInt(records -> records.records().size()).sum();
-    int count = Math.min(available, Math.max(1, limits.maxBytes() / cursorBytes));
-    if (count > 1 && !limits.memory().tryReserve((long) count * cursorBytes)) {
-      count = 1;
-    }
+    int count = reserveCursors(available, cursorBytes, limits);
 
     JsonBuffer out = new JsonBuffer(estimatePageSize(result.records()) + count * cursorBytes);
     out.raw("{\"topic\":").string(result.topic());
