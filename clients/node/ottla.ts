@@ -1,4 +1,5 @@
 // A client for the Ottla HTTP API, for Node 26 and later. See docs/clients.md.
+import { BatchSender, encodeEvent } from './batch-sender.js';
 import { consume, transform, type Transformer } from './consumer.js';
 import type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 import type { Handler } from './handler.js';
@@ -72,7 +73,10 @@ export class Ottla {
    * @throws TypeError if JSON cannot represent the event
    */
   async publish(topic: string, event: NewEvent, options: CallOptions = {}): Promise<Receipt> {
-    return new Producer(this.#transport, topic, { batchBytes: 0, signal: signalOf(options) }, { isBuffered: false }).send(event);
+    const sender = new BatchSender(this.#transport, topic, { batchBytes: 0, signal: signalOf(options) });
+    const { pending, receipt } = encodeEvent(this.#transport, event);
+    void sender.send([pending], pending.queuedAtMs);
+    return receipt;
   }
 
   /**
