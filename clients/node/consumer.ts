@@ -2,8 +2,9 @@ import { Commits } from './commits.js';
 import { Deadline } from './deadline.js';
 import { OttlaError } from './errors.js';
 import type { StoredEvent } from './events.js';
-import { type Handler, runHandler } from './handler.js';
-import { type ConsumeOptions, type GroupPage, Member } from './member.js';
+import { awaitHandler, type BatchHandler, type Handler, runHandler } from './handler.js';
+import { type ConsumeOptions, Member } from './member.js';
+import { eventsOf, MAX_EVENTS, nextTurn } from './page.js';
 import { Shutdown } from './shutdown.js';
 import { addTraceContext, traceContextOf, withTraceContext } from './trace.js';
 import { commitTransaction, type TransactionEvent } from './transaction.js';
@@ -12,47 +13,91 @@ import { backoffMs, signalOf, sleep, type Transport } from './transport.js';
 /** Application code that returns the results of one event. It may be called again for the same event. @stable */
 export type Transformer<T> = (event: StoredEvent<T>) => TransactionEvent[] | Promise<TransactionEvent[]>;
 
-type MemberLoop<R> = (member: Member, shutdown: Shutdown) => Promise<R>;
+type MemberLoop<T, R> = (member: Member<T>, shutdown: Shutdown) => Promise<R>;
+
+/** A page in use, with the member that has received it. */
+type Delivery<T> = { events: StoredEvent<T>[]; cursor: string; member: Member<T>; shutdown: Shutdown };
+
+/** Handles a page for as long as its member may, and resolves to whether it has handled all of it. */
+type PageHandler<T> = (delivery: Delivery<T>, commits: Commits) => Promise<boolean>;
+
+/** The default size of a page in `transform`, whose results must fit in one transaction. */
+const TRANSFORM_MAX_EVENTS = 500;
+
+/** How long handlers that never wait may keep heartbeats, commits, polls and signals from running. */
+const TIME_SLICE_MS = 2;
 
 /** The errors of a transaction after which a new member can continue at the committed offsets. */
 const REJOIN_CODES = ['stale_cursor', 'not_assigned', 'consumer_not_found'];
 
 /** See `Ottla.consume`. */
-export async function consume<T>(transport: Transport, topic: string, options: ConsumeOptions, handle: Handler<StoredEvent<T>>) {
-  await asMember(transport, topic, options, async (member, shutdown) => {
+export function consume<T>(transport: Transport, topic: string, options: ConsumeOptions, handle: Handler<StoredEvent<T>>) {
+  return consumePages<T>(transport, topic, options, (delivery, commits) =>
+    handleEach(delivery, async (event) => {
+      try {
+        await runHandler(handle, event);
+      } catch (error) {
+        delivery.member.recordFailure(event, error, delivery.cursor);
+        throw error;
+      }
+      commits.addEvent(event, delivery.cursor);
+    }),
+  );
+}
+
+/** See `Ottla.consumeBatches`. */
+export function consumeBatches<T>(transport: Transport, topic: string, options: ConsumeOptions, handle: BatchHandler<StoredEvent<T>>) {
+  return consumePages<T>(transport, topic, options, async ({ events, cursor, member, shutdown }) => {
+    if (events.length === 0) return true;
+    // The previous commit and the next poll leave first, because the handler may block.
+    await nextTurn();
+    if (shutdown.isStopped || !events.every((event) => member.mayHandle(event))) return false;
+    // Among several events, the cause of a failure is unknown.
+    const onlyEvent = events.length === 1 ? events[0] : undefined;
+    try {
+      await shutdown.duringHandler(() => awaitHandler(handle, events));
+      return true;
+    } catch (error) {
+      if (onlyEvent) member.recordFailure(onlyEvent, error, cursor);
+      throw error;
+    }
+  });
+}
+
+async function consumePages<T>(transport: Transport, topic: string, options: ConsumeOptions, handle: PageHandler<T>): Promise<void> {
+  await asMember<T, void>(transport, topic, options, async (member, shutdown) => {
     const commits = new Commits(transport, member, shutdown);
+    const polling = { maxEvents: options.maxEvents ?? MAX_EVENTS, commit: () => commits.attempt() };
     try {
       let cursor: string | undefined;
-      for (let page; (page = await member.poll<T>(cursor)); ) {
-        const pageCursor = page.cursor;
-        const handleAndRecord = async (event: StoredEvent<T>) => {
-          await runHandler(handle, event).catch((error) => {
-            member.recordFailure(event, error, pageCursor);
-            throw error;
-          });
-          commits.addEvent(event, pageCursor);
-        };
-        if (await handlePage(member, page, shutdown, handleAndRecord)) {
-          if (pageCursor !== cursor) await commits.commitPage(pageCursor);
-          cursor = pageCursor;
+      for (let page = await member.poll(cursor, polling); page; ) {
+        const mayUse = page.revoking.length === 0;
+        if (mayUse && (await handle({ events: await eventsOf(page), cursor: page.cursor, member, shutdown }, commits))) {
+          if (page.cursor !== cursor) await commits.addPage(page.cursor);
+          cursor = page.cursor;
+          page = await member.pollAfter(cursor, polling);
         } else {
           // Without a cursor, the next poll starts at the committed offsets, so it returns the rest of the page again.
           await shutdown.unlessStopped(commits.flush());
           cursor = undefined;
+          page = await member.poll(cursor, polling);
         }
       }
     } finally {
       shutdown.stop();
       await commits.close();
     }
+    if (commits.failure) throw commits.failure;
   });
 }
 
 /** See `Ottla.transform`. */
 export async function transform<T>(transport: Transport, topic: string, options: ConsumeOptions, convert: Transformer<T>) {
   if (!options.group) throw new TypeError('A group is required.');
+  const maxEvents = options.maxEvents ?? TRANSFORM_MAX_EVENTS;
+  const run = (member: Member<T>, shutdown: Shutdown) => transformPages(transport, member, shutdown, maxEvents, convert);
   for (let rejoins = 0; ; rejoins++) {
-    const error = await asMember(transport, topic, options, (member, shutdown) => transformPages(transport, member, shutdown, convert));
+    const error = await asMember(transport, topic, options, run);
     if (!error) return;
     transport.warn(`The results of a page were not committed, and it will be transformed again: ${error.message}`);
     await sleep(backoffMs(rejoins), { deadline: new Deadline(), signal: options.signal });
@@ -60,35 +105,45 @@ export async function transform<T>(transport: Transport, topic: string, options:
 }
 
 /** Transforms until it is stopped, or returns the error that requires a new member. No page is committed after a failed one. */
-async function transformPages<T>(transport: Transport, member: Member, shutdown: Shutdown, convert: Transformer<T>) {
+async function transformPages<T>(transport: Transport, member: Member<T>, shutdown: Shutdown, maxEvents: number, convert: Transformer<T>) {
   let cursor: string | undefined;
-  let maxEvents: number | undefined;
-  for (let page; (page = await member.poll<T>(cursor, maxEvents)); ) {
-    const results: TransactionEvent[][] = [];
-    const { events, cursor: pageCursor } = page;
-    const isComplete = await handlePage(member, page, shutdown, async (event) => {
-      try {
-        results.push(await resultsOf(convert, event));
-      } catch (error) {
-        // The results of earlier events are discarded, so those events must stay uncommitted.
-        const isFirstOfPartition = events.find(({ partition }) => partition === event.partition) === event;
-        member.recordFailure(event, error, isFirstOfPartition ? pageCursor : undefined);
-        throw error;
-      }
-    });
-    // Only a whole page can be committed. A page of one event ensures progress if pages are interrupted again and again.
-    maxEvents = isComplete ? undefined : 1;
-    if (!isComplete || page.cursor === cursor) continue;
-    cursor = page.cursor;
+  for (let page = await member.poll(cursor, { maxEvents }); page; ) {
+    const events = await eventsOf(page);
+    const results = await convertPage({ events, cursor: page.cursor, member, shutdown }, convert);
+    if (!results) {
+      // Only a whole page can be committed. A page of one event ensures progress if pages are interrupted again and again.
+      page = await member.poll(cursor, { maxEvents }, 1);
+      continue;
+    }
     try {
-      await commitTransaction(transport, { consumer_id: member.id, cursor, events: results.flat() }, { deadline: shutdown.deadline });
+      const fields = { consumer_id: member.id, cursor: page.cursor, events: results };
+      if (page.cursor !== cursor) await commitTransaction(transport, fields, { deadline: shutdown.deadline });
     } catch (error) {
       if (!(error instanceof OttlaError && (error.retriable || REJOIN_CODES.includes(error.code)))) throw error;
       // An empty page is committed only to move past skipped events, and the server rejects it if there were none.
-      if (page.events.length > 0) return error;
+      if (events.length > 0) return error;
     }
+    cursor = page.cursor;
+    page = await member.pollAfter(cursor, { maxEvents });
   }
   return undefined;
+}
+
+/** Resolves to the results of all events, or to undefined if the page is interrupted. */
+async function convertPage<T>(delivery: Delivery<T>, convert: Transformer<T>): Promise<TransactionEvent[] | undefined> {
+  const { events, cursor, member } = delivery;
+  const results: TransactionEvent[][] = [];
+  const isComplete = await handleEach(delivery, async (event) => {
+    try {
+      results.push(await resultsOf(convert, event));
+    } catch (error) {
+      // The results of earlier events are discarded, so those events must stay uncommitted.
+      const isFirstOfPartition = events.find(({ partition }) => partition === event.partition) === event;
+      member.recordFailure(event, error, isFirstOfPartition ? cursor : undefined);
+      throw error;
+    }
+  });
+  return isComplete ? results.flat() : undefined;
 }
 
 async function resultsOf<T>(convert: Transformer<T>, event: StoredEvent<T>): Promise<TransactionEvent[]> {
@@ -102,12 +157,12 @@ async function resultsOf<T>(convert: Transformer<T>, event: StoredEvent<T>): Pro
  * Joins the group, calls `run`, and leaves. Repeats that if the server no longer knows the member. Resolves to undefined if the consumer is
  * stopped before it has joined.
  */
-async function asMember<R>(transport: Transport, topic: string, options: ConsumeOptions, run: MemberLoop<R>): Promise<R | undefined> {
+async function asMember<T, R>(transport: Transport, topic: string, options: ConsumeOptions, run: MemberLoop<T, R>): Promise<R | undefined> {
   for (let rejoins = 0; ; rejoins++) {
     const shutdown = new Shutdown(signalOf(options));
     let member;
     try {
-      member = await Member.join(transport, topic, options, shutdown);
+      member = await Member.join<T>(transport, topic, options, shutdown);
       const result = member && (await run(member, shutdown));
       if (!member?.isUnknown) return result;
     } finally {
@@ -120,12 +175,16 @@ async function asMember<R>(transport: Transport, topic: string, options: Consume
 }
 
 /** Handles the events of a page for as long as the member may. Resolves to whether it has handled all. */
-async function handlePage<T>(member: Member, page: GroupPage<T>, shutdown: Shutdown, handle: (event: StoredEvent<T>) => Promise<unknown>) {
-  for (const event of page.events) {
-    // Handlers that never wait would otherwise keep heartbeats, commits and signals from running.
-    await new Promise((resolve) => setImmediate(resolve));
-    if (shutdown.isStopped || !member.mayHandle(event)) return false;
-    await shutdown.duringHandler(() => handle(event));
-  }
-  return true;
+function handleEach<T>({ events, member, shutdown }: Delivery<T>, handle: (event: StoredEvent<T>) => Promise<void>): Promise<boolean> {
+  return shutdown.duringHandler(async () => {
+    let sliceStartMs = performance.now();
+    for (const event of events) {
+      if (shutdown.isStopped || !member.mayHandle(event)) return false;
+      await handle(event);
+      if (performance.now() - sliceStartMs < TIME_SLICE_MS) continue;
+      await nextTurn();
+      sliceStartMs = performance.now();
+    }
+    return true;
+  });
 }

@@ -1,8 +1,8 @@
 import { OttlaError, PartlyCommitted, type Problem } from './errors.js';
+import { addRawValues, parseEnvelope } from './event-json.js';
 import { type Reply, senderFor } from './http.js';
 import { fromJson } from './json.js';
 import { proxyFor } from './proxy.js';
-import { addRawValues } from './raw-values.js';
 import { VERSION } from './version.js';
 
 export interface Request {
@@ -14,6 +14,8 @@ export interface Request {
   headers?: Record<string, string | undefined>;
   /** Tells Ottla's successful response from that of a gateway: a field that it always has, or a test of its body. */
   expects: string | ((body: unknown) => boolean);
+  /** Whether the response is a page, whose events are left to `eventsOf`. */
+  isPage?: boolean;
   /** How long the server may wait before it responds. */
   waitMs?: number;
   /** Lowers the time limit of an attempt. */
@@ -64,8 +66,8 @@ export class Endpoint {
   }
 
   /** Returns the body of Ottla's successful response, or throws the `OttlaError` for any other. */
-  parse({ status, headers, text }: Reply, expects: Request['expects']): unknown {
-    const body = parseJson(text);
+  parse({ status, headers, text }: Reply, { expects, isPage }: Request): unknown {
+    const body = (isPage && parseEnvelope(text)) || parseJson(text);
     const isSuccess = status >= 200 && status < 300 && !headers['content-type']?.startsWith('application/problem+json');
     if (isSuccess && (body !== undefined || status === 204) && (typeof expects === 'string' ? hasField(body, expects) : expects(body))) {
       // The response to a publish lists only positions.

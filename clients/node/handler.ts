@@ -4,15 +4,25 @@ import { traceContextOf, withTraceContext } from './trace.js';
 /** Application code that processes one event. It may return a promise or an array of promises, which is awaited. @stable */
 export type Handler<E> = (event: E) => unknown;
 
+/** Application code that processes the events of one page, at least one. Its result is awaited like that of a `Handler`. @stable */
+export type BatchHandler<E> = (events: E[]) => unknown;
+
 const MAX_REASON_CHARS = 200;
 
 /** Reports a handler whose code does not run when it is called. This is no fault of the event. */
 export class UnusableHandler extends TypeError {}
 
 /** Calls a handler in its event's trace context, and resolves only when its work has finished. */
-export async function runHandler<E extends NewEvent>(handle: Handler<E>, event: E): Promise<void> {
+export function runHandler<E extends NewEvent>(handle: Handler<E>, event: E): Promise<void> {
+  return withTraceContext(traceContextOf(event), () => awaitHandler(handle, event));
+}
+
+/** Calls a handler, and resolves only when its work has finished. */
+export async function awaitHandler<A>(handle: (argument: A) => unknown, argument: A): Promise<void> {
   if (typeof handle !== 'function') throw new UnusableHandler('The handler must be a function.');
-  const result = await withTraceContext(traceContextOf(event), () => handle(event));
+  const returned = handle(argument);
+  const result = returned === undefined ? undefined : await returned;
+  if (typeof result !== 'object') return;
   if (Object.prototype.toString.call(result).endsWith('Generator]')) {
     throw new UnusableHandler('The handler returned a generator, whose code would never run. Use a plain or async function.');
   }

@@ -81,18 +81,27 @@ async function exchange(request: ClientRequest, body: string | undefined): Promi
     request.on('close', () => reject(new Error('the connection was closed without a response')));
     request.on('response', resolve).on('error', reject).end(body);
   });
-  const chunks: Buffer[] = [];
-  for await (const chunk of response) chunks.push(chunk);
-  const bytes = Buffer.concat(chunks);
+  const bytes = await readBody(response);
   const text = String(response.headers['content-encoding'] === 'gzip' && bytes.length > 0 ? await gunzip(bytes) : bytes);
   // A gateway may respond without reading the rest of the body.
   if (!request.writableFinished) request.destroy();
   return { status: response.statusCode!, headers: response.headers, text };
 }
 
+/** Unlike an iterator, a listener never pauses the socket, so a page arrives in the few turns between handlers. */
+function readBody(response: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  return new Promise((resolve, reject) => {
+    response.on('data', (chunk) => chunks.push(chunk)).on('error', reject);
+    response.on('end', () => resolve(Buffer.concat(chunks)));
+  });
+}
+
 async function gunzip(bytes: Buffer): Promise<Buffer> {
   const zlib = await import('node:zlib');
-  return new Promise((resolve, reject) => zlib.gunzip(bytes, (error, result) => (error ? reject(error) : resolve(result))));
+  // Each chunk of the output takes a turn of the event loop.
+  const options = { chunkSize: Math.min(Math.max(16 * bytes.length, 16 << 10), 2 << 20) };
+  return new Promise((resolve, reject) => zlib.gunzip(bytes, options, (error, result) => (error ? reject(error) : resolve(result))));
 }
 
 function openTunnel(request: ClientRequest): Promise<Duplex> {

@@ -14,8 +14,11 @@ const SOURCE_JSON = JSON as unknown as {
  */
 export function fromJson(text: string): ReturnType<JSON['parse']> {
   const parsed: unknown = JSON.parse(text);
-  // A reviver makes parsing several times slower, so it is used only if a number may have been rounded.
-  if (!hasUnsafeNumber(parsed)) return parsed;
+  return hasUnsafeNumber(parsed) ? fromJsonExactly(text) : parsed;
+}
+
+/** Like `fromJson`, but several times slower, so it is only for text with a number that `JSON.parse` may have rounded. */
+export function fromJsonExactly(text: string): ReturnType<JSON['parse']> {
   return SOURCE_JSON.parse(text, (_, value, { source }) => (isUnsafeNumber(value) && /^-?\d+$/.test(source) ? BigInt(source) : value));
 }
 
@@ -23,7 +26,8 @@ function isUnsafeNumber(value: unknown): boolean {
   return typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
 }
 
-function hasUnsafeNumber(value: unknown): boolean {
+/** Returns whether a parsed value contains a number beyond ±(2^53 - 1). */
+export function hasUnsafeNumber(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return isUnsafeNumber(value);
   if (Array.isArray(value)) return value.some(hasUnsafeNumber);
   for (const name in value) {

@@ -1,10 +1,12 @@
 import { NO_CONTENT } from './endpoint.js';
 import { OttlaError } from './errors.js';
-import { extractId, type StoredEvent } from './events.js';
+import type { StoredEvent } from './events.js';
 import { reasonOf, UnusableHandler } from './handler.js';
+import type { Unparsed } from './page.js';
+import { Prefetch } from './prefetch.js';
 import { type Page, POLL_WAIT_MS, type ReadOptions, SkipLog } from './reader.js';
 import type { Shutdown } from './shutdown.js';
-import type { Transport } from './transport.js';
+import type { Send, Transport } from './transport.js';
 
 /** @stable */
 export interface ConsumeOptions extends ReadOptions {
@@ -18,7 +20,15 @@ export interface ConsumeOptions extends ReadOptions {
 
 type Membership = { assignment: { partition: number }[]; revoking: { partition: number }[] };
 
-export type GroupPage<T> = Omit<Page<T>, 'events'> & Membership & { events: StoredEvent<T>[] };
+export type GroupPage<T> = Unparsed<Omit<Page<T>, 'events'> & Membership & { events: StoredEvent<T>[] }>;
+
+/** What a member needs for its polls. */
+export type Polling = {
+  /** The maximum number of events in a page. */
+  maxEvents: number;
+  /** Commits what has been handled. It runs before a poll that may release partitions. */
+  commit?(): Promise<void>;
+};
 
 /** A time on two clocks. The monotonic one stands still while the machine is suspended, and the wall clock can be set back. */
 type Instant = { monotonicMs: number; wallMs: number };
@@ -27,13 +37,17 @@ const DEFAULT_SESSION_TIMEOUT_MS = 45_000;
 const REPORT_TIMEOUT_MS = 2000;
 
 /**
- * A member of a consumer group. It sends heartbeats until it leaves.
+ * A member of a consumer group. It sends heartbeats until it leaves, and polls one page ahead of the page in use.
  *
- * Invariant: `mayHandle` is true only if the session has not expired since the page was requested, and nothing since then has reported
- * that partitions are lost or being revoked. A later heartbeat does not make the page valid again, because another member may have handled
- * its events in the meantime.
+ * Invariants:
+ *
+ * - A poll releases the partitions that the previous response has listed as `revoking`, even if that response was lost. So a poll runs
+ *   ahead only after a response that lists none, and is repeated only when no page is in use.
+ * - `mayHandle` is true only if the session has not expired since the last poll that did not run ahead, and nothing since then has reported
+ *   that partitions are lost or being revoked. A later heartbeat or a poll ahead does not make a page valid again, because another member
+ *   may have handled its events in the meantime.
  */
-export class Member {
+export class Member<T> {
   readonly id: number;
   /** Whether a poll has found that the server does not know this member, as after a rewind. */
   isUnknown = false;
@@ -47,20 +61,22 @@ export class Member {
   /** When the last successful heartbeat or poll was sent. */
   #renewedAt = now();
   #hasLapsed = false;
-  /** The partitions that no response has withdrawn since the page was requested. Undefined stands for all. */
+  /** The partitions that no response has withdrawn since the last poll that did not run ahead. Undefined stands for all. */
   #usablePartitions: Set<number> | undefined;
+  /** The poll that continues after the page in use. */
+  #ahead: Prefetch<GroupPage<T>> | undefined;
   /** The failure to report before leaving. */
   #failure: object | undefined;
 
   /** Joins the group. Resolves to undefined if the consumer is stopped first. */
-  static async join(transport: Transport, topic: string, options: ConsumeOptions, shutdown: Shutdown): Promise<Member | undefined> {
+  static async join<T>(transport: Transport, topic: string, options: ConsumeOptions, shutdown: Shutdown): Promise<Member<T> | undefined> {
     const { group, from, filter, clientId: client_id, sessionTimeoutMs: session_timeout_ms = DEFAULT_SESSION_TIMEOUT_MS } = options;
     const { cluster } = transport.options;
     const body = { topics: [topic], cluster, group, from, filter, client_id, session_timeout_ms, auto_commit: false };
     // Without the response, the new member could not leave, and would keep its partitions for a session.
     const request = { method: 'POST', path: '/consumer', body, expects: 'consumer_id', outlivesSignal: true };
     const joined = await shutdown.unlessStopped(transport.send<{ consumer_id: number }>(request, shutdown));
-    return joined && new Member(transport, joined.consumer_id, options, shutdown);
+    return joined && new Member<T>(transport, joined.consumer_id, options, shutdown);
   }
 
   private constructor(transport: Transport, id: number, options: ConsumeOptions, shutdown: Shutdown) {
@@ -73,35 +89,73 @@ export class Member {
     this.#heartbeats = setInterval(() => this.#sendHeartbeat(), this.#sessionTimeoutMs / 3);
   }
 
-  /** Returns whether the session has expired at any time since the page was requested. */
+  /** Returns whether the session has expired at any time since the last poll that did not run ahead. */
   #checkLapsed(): boolean {
     const { monotonicMs, wallMs } = this.#renewedAt;
     return (this.#hasLapsed ||= Math.max(performance.now() - monotonicMs, Date.now() - wallMs) >= this.#sessionTimeoutMs);
   }
 
   /**
-   * Resolves to the events after the cursor, or after the committed offsets if there is none. Resolves to undefined at a stop, and if it
-   * sets `isUnknown`.
+   * Discards what was fetched ahead, and resolves to the events after the cursor, or after the committed offsets if there is none. Resolves
+   * to undefined at a stop, and if it sets `isUnknown`. The caller must have committed what it has handled.
+   *
+   * @param maxEvents the maximum for this page only
    */
-  async poll<T>(cursor: string | undefined, maxEvents = this.#options.maxEvents): Promise<GroupPage<T> | undefined> {
-    const query = { consumer_id: this.id, cursor, wait_ms: POLL_WAIT_MS, max_events: maxEvents, raw: this.#options.raw };
-    const request = { method: 'GET', path: this.#transport.path(['events'], query), expects: 'assignment', waitMs: POLL_WAIT_MS };
-    const polling = this.#transport.retry((send) => {
-      // No page is in use, so this can count as a renewal before it succeeds.
-      this.#renewedAt = now();
-      this.#hasLapsed = false;
-      this.#usablePartitions = undefined;
-      return send<GroupPage<T>>(request);
-    }, this.#shutdown);
-    const page = await this.#shutdown.unlessStopped(polling).catch((error) => {
+  poll(cursor: string | undefined, polling: Polling, maxEvents = polling.maxEvents): Promise<GroupPage<T> | undefined> {
+    this.#ahead?.discard();
+    const attempt = (send: Send) => this.#sendPoll(send, cursor, maxEvents, false);
+    return this.#receive(this.#transport.retry(attempt, this.#shutdown), polling);
+  }
+
+  /** Like `poll`, with the cursor of the last page, which has been handled completely. Commits may still be running. */
+  async pollAfter(cursor: string, polling: Polling): Promise<GroupPage<T> | undefined> {
+    if (this.#ahead) return this.#receive(this.#ahead.take(), polling);
+    await polling.commit?.();
+    return this.poll(cursor, polling);
+  }
+
+  async #receive(response: Promise<GroupPage<T>>, polling: Polling): Promise<GroupPage<T> | undefined> {
+    this.#ahead = undefined;
+    const page = await this.#shutdown.unlessStopped(response).catch((error) => {
       this.isUnknown = error instanceof OttlaError && error.code === 'consumer_not_found';
       if (!this.isUnknown) throw error;
     });
     if (!page) return undefined;
-    this.#restrictTo(page);
     this.#skips.report(page);
-    page.events.forEach(extractId);
+    if (!this.#checkLapsed() && this.#usablePartitions?.size) this.#pollAhead(page.cursor, polling);
     return page;
+  }
+
+  #pollAhead(cursor: string, { maxEvents, commit }: Polling): void {
+    this.#ahead = new Prefetch(this.#transport, this.#shutdown, async (send, isRetry) => {
+      if (isRetry) await commit?.();
+      return this.#sendPoll(send, cursor, maxEvents, !isRetry);
+    });
+  }
+
+  async #sendPoll(send: Send, cursor: string | undefined, maxEvents: number, isAhead: boolean): Promise<GroupPage<T>> {
+    const query = { consumer_id: this.id, cursor, wait_ms: POLL_WAIT_MS, max_events: maxEvents, raw: this.#options.raw };
+    const path = this.#transport.path(['events'], query);
+    const sentAt = now();
+    if (!isAhead) {
+      // No page is in use, so this can count as a renewal before it succeeds.
+      this.#renewedAt = sentAt;
+      this.#hasLapsed = false;
+      this.#usablePartitions = undefined;
+    }
+    try {
+      const page = await send<GroupPage<T>>({ method: 'GET', path, expects: 'assignment', isPage: true, waitMs: POLL_WAIT_MS });
+      this.#renew(page, sentAt);
+      return page;
+    } catch (error) {
+      if (error instanceof OttlaError && error.code === 'consumer_not_found') this.dropPages();
+      throw error;
+    }
+  }
+
+  /** Ends the page in use and the one that is fetched ahead, because the member may have lost partitions. */
+  dropPages(): void {
+    this.#usablePartitions = new Set();
   }
 
   /** Returns whether the handler may start for an event of the current page. If not, the rest of the page must be dropped. */
@@ -150,18 +204,18 @@ export class Member {
     const request = { method: 'POST', path: `/consumer/${this.id}/heartbeat`, expects: 'assignment', timeoutMs };
     const call = { deadline: this.#shutdown.deadline, signal: this.#left.signal };
     try {
-      this.#restrictTo(await this.#transport.sendOnce<Membership>(request, call));
-      if (!this.#checkLapsed() && sentAt.monotonicMs > this.#renewedAt.monotonicMs) this.#renewedAt = sentAt;
+      this.#renew(await this.#transport.sendOnce<Membership>(request, call), sentAt);
     } catch (error) {
       // The next poll reports the reason.
-      if (error instanceof OttlaError && !error.retriable) this.#usablePartitions = new Set();
+      if (error instanceof OttlaError && !error.retriable) this.dropPages();
     }
   }
 
-  /** A revocation ends the whole page, because only a poll releases the partitions. */
-  #restrictTo({ assignment, revoking }: Membership): void {
+  /** Applies the response to a poll or heartbeat. A revocation ends the whole page, because only a poll releases the partitions. */
+  #renew({ assignment, revoking }: Membership, sentAt: Instant): void {
     const partitions = revoking.length > 0 ? [] : assignment.map(({ partition }) => partition);
     this.#usablePartitions = new Set(partitions.filter((partition) => this.#usablePartitions?.has(partition) ?? true));
+    if (!this.#checkLapsed() && sentAt.monotonicMs > this.#renewedAt.monotonicMs) this.#renewedAt = sentAt;
   }
 }
 

@@ -1,8 +1,8 @@
 // A client for the Ottla HTTP API, for Node 26 and later. See docs/clients.md.
 import { BatchSender, encodeEvent } from './batch-sender.js';
-import { consume, transform, type Transformer } from './consumer.js';
+import { consume, consumeBatches, transform, type Transformer } from './consumer.js';
 import type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
-import type { Handler } from './handler.js';
+import type { BatchHandler, Handler } from './handler.js';
 import type { Job } from './job.js';
 import { Jobs } from './jobs.js';
 import type { ConsumeOptions } from './member.js';
@@ -18,7 +18,7 @@ import { work, type WorkOptions } from './worker.js';
 export type { Transformer } from './consumer.js';
 export { OttlaError } from './errors.js';
 export type { Key, NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
-export type { Handler } from './handler.js';
+export type { BatchHandler, Handler } from './handler.js';
 export { type Job, Postpone, Rejected, RetryLater } from './job.js';
 export type { ChangeOptions, ClearedKey, Jobs } from './jobs.js';
 export type { ResentEvents, TimeRange } from './resend.js';
@@ -99,8 +99,8 @@ export class Ottla {
 
   /**
    * Consumes a topic as a member of a group, until `options.signal` aborts. Events are handled one at a time, at least once: an offset is
-   * committed only after its handler has completed, at the end of a page and every five seconds. No handler starts for a partition that the
-   * member has lost, or after its session has expired.
+   * committed only after its handler has completed, at the end of a page and every second. The next page is fetched meanwhile. No handler
+   * starts for a partition that the member has lost, or after its session has expired.
    *
    * If the handler throws, the member leaves the group and the call rejects with that error. The group resumes at the failed event.
    *
@@ -108,6 +108,19 @@ export class Ottla {
    */
   consume<T>(topic: string, options: ConsumeOptions, handle: Handler<StoredEvent<T>>): Promise<void> {
     return consume(this.#transport, topic, options, handle);
+  }
+
+  /**
+   * Like `consume`, but calls the handler once for each page that has events: about 1 MiB of them, or at most `maxEvents`. A batch may span
+   * partitions, and is in order within each. It is committed after its handler has completed.
+   *
+   * If the handler throws, the call rejects with that error, and the group resumes at the start of the batch. The failure is reported to
+   * the server only if the batch has one event. The handler does not run in the trace context of any event.
+   *
+   * @throws OttlaError on a non-retriable error
+   */
+  consumeBatches<T>(topic: string, options: ConsumeOptions, handle: BatchHandler<StoredEvent<T>>): Promise<void> {
+    return consumeBatches(this.#transport, topic, options, handle);
   }
 
   /**

@@ -1,6 +1,8 @@
 import { Deadline } from './deadline.js';
-import { extractId, type Key, keyField, type StreamEvent } from './events.js';
+import { type Key, keyField, type StreamEvent } from './events.js';
 import { toJson } from './json.js';
+import { eventsOf, isLarge, MAX_EVENTS, type Unparsed } from './page.js';
+import { Prefetch } from './prefetch.js';
 import { type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
@@ -11,7 +13,7 @@ export interface ReadOptions {
   filter?: string;
   /** Whether values with a schema id are returned as stored, in `value_base64`, instead of as JSON. Default: false. */
   raw?: boolean;
-  /** The maximum number of events per response. Default: 500. */
+  /** The maximum number of events per response: 1 to 100,000. Default: as many as fit in about 1 MiB, but 500 for `transform`. */
   maxEvents?: number;
   /** Stops reading. */
   signal?: AbortSignal;
@@ -75,9 +77,9 @@ export async function read<T>(transport: Transport, topic: string, options: Page
   // A retry waits only for the rest of the time, so that it can end before the deadline.
   const remainingWaitMs = () => Math.max(0, Math.round(waitEndsAtMs - performance.now()));
   const attempt = (send: Send) => fetchPage<T>(transport, send, topic, { ...options, waitMs: remainingWaitMs() });
-  const page = await transport.retry(attempt, transport.call(options, waitEndsAtMs));
+  const { eventsText, ...page } = await transport.retry(attempt, transport.call(options, waitEndsAtMs));
   warnOfDeleted(transport, page);
-  return page;
+  return { ...page, events: await eventsOf({ events: page.events, eventsText }) };
 }
 
 /** See `Ottla.stream`. */
@@ -86,35 +88,40 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
   const call = { deadline: new Deadline(), signal };
   const skips = new SkipLog(transport);
   const isBackwards = options.order === 'newest';
-  const waitMs = isBackwards ? 0 : POLL_WAIT_MS;
+  const request = (cursor: string | undefined, waitMs: number) =>
+    new Prefetch(transport, call, (send) => fetchPage<T>(transport, send, topic, { ...options, cursor, waitMs }));
   let { cursor } = options;
-  while (!signal?.aborted) {
-    let page: Page<T>;
-    try {
-      page = await transport.retry((send) => fetchPage<T>(transport, send, topic, { ...options, cursor, waitMs }), call);
-    } catch (error) {
-      if (signal?.aborted) return;
-      throw error;
+  let ahead: ReturnType<typeof request> | undefined;
+  try {
+    while (!signal?.aborted) {
+      const page = await (ahead ?? request(cursor, isBackwards ? 0 : POLL_WAIT_MS)).take().catch((error) => {
+        if (!signal?.aborted) throw error;
+      });
+      if (!page) return;
+      cursor = page.cursor;
+      skips.report(page);
+      const isLast = !isBackwards && options.until != null && !page.scan_limit_reached;
+      // A request ahead never waits, and follows only a page that suggests a backlog. An abandoned iterator thus keeps no process alive.
+      ahead = !isLast && isLarge(page) ? request(cursor, 0) : undefined;
+      const events = await eventsOf(page);
+      if (!isLast && events.length === options.maxEvents) ahead ??= request(cursor, 0);
+      for (const event of events) {
+        if (signal?.aborted) return;
+        yield event;
+      }
+      if (isLast || (isBackwards && events.length === 0 && !page.scan_limit_reached && !page.skipped)) return;
     }
-    cursor = page.cursor;
-    skips.report(page);
-    if (isBackwards && page.events.length === 0 && !page.scan_limit_reached && !page.skipped) return;
-    for (const event of page.events) {
-      if (signal?.aborted) return;
-      yield event;
-    }
-    if (!isBackwards && options.until != null && !page.scan_limit_reached) return;
+  } finally {
+    ahead?.discard();
   }
 }
 
-async function fetchPage<T>(transport: Transport, send: Send, topic: string, options: PageOptions): Promise<Page<T>> {
+async function fetchPage<T>(transport: Transport, send: Send, topic: string, options: PageOptions): Promise<Unparsed<Page<T>>> {
   const { from, until, filter, raw, cursor, order, maxEvents, waitMs } = options;
   const key = 'key' in options ? keyField(options.key!) : {};
   const selection = { topic, partition: 'all', ...key, order, from, until, filter };
-  const query = { ...selection, raw, cursor, cursors: true, max_events: maxEvents, wait_ms: waitMs };
-  const page = await send<Page<T>>({ method: 'GET', path: transport.path(['events'], query), expects: 'events', waitMs });
-  page.events.forEach(extractId);
-  return page;
+  const query = { ...selection, raw, cursor, cursors: true, max_events: maxEvents ?? MAX_EVENTS, wait_ms: waitMs };
+  return send({ method: 'GET', path: transport.path(['events'], query), expects: 'events', isPage: true, waitMs });
 }
 
 function warnOfDeleted(transport: Transport, { skipped }: Pick<Page, 'skipped'>): void {

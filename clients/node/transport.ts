@@ -162,7 +162,7 @@ export class Transport {
     const reply = await endpoint.exchange(request, body, token.text, signal);
     visit.retryAtMs = performance.now() + retryAfterMs(reply);
     try {
-      return endpoint.parse(reply, request.expects);
+      return endpoint.parse(reply, request);
     } catch (error) {
       if (reply.status === 401 && this.#tokens.isRenewable && !isRenewed) this.#tokens.discard(token); // A gateway may check the token too.
       const isRejected = error instanceof OttlaError && reply.status === 401 && error.code !== 'bad_response';
