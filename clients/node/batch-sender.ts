@@ -41,11 +41,22 @@ export function encodeEvent(transport: Transport, event: NewEvent, number = 0): 
   const traced = addTraceContext(encodeBytes(event), currentTraceContext(transport.options.traceContext));
   const { id, partition, timestamp } = event;
   const json = toJson({ ...traced, id: id ?? undefined, partition: partition ?? undefined, timestamp: timestamp ?? undefined });
-  const sizeBytes = new TextEncoder().encode(json).length;
   const { promise, resolve, reject } = Promise.withResolvers<Receipt>();
-  const progress = { number, queuedAtMs: performance.now(), mayBeAppended: false, isCommitted: false };
-  const fields = { json, sizeBytes, hasId: id != null, hasTimestamp: timestamp != null };
-  return { pending: { ...progress, ...fields, route: routeOf(traced), resolve, reject }, receipt: promise };
+  const pending: PendingEvent = {
+    number,
+    json,
+    sizeBytes: Buffer.byteLength(json),
+    route: routeOf(traced),
+    chosenPartition: undefined,
+    hasId: id != null,
+    hasTimestamp: timestamp != null,
+    queuedAtMs: performance.now(),
+    mayBeAppended: false,
+    isCommitted: false,
+    resolve,
+    reject,
+  };
+  return { pending, receipt: promise };
 }
 
 /** Sends batches of events to one topic. It retries them without duplicates, and splits those that are too large or partly invalid. */

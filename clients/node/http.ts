@@ -69,9 +69,10 @@ async function createSender(proxy: URL | undefined): Promise<Sender> {
   };
 }
 
-async function exchange(request: ClientRequest, body: string | undefined): Promise<Reply> {
+async function exchange(request: ClientRequest, bodyText: string | undefined): Promise<Reply> {
+  const body = bodyText === undefined ? undefined : Buffer.from(bodyText);
   // Node would send the body of a DELETE without its length.
-  if (body !== undefined) request.setHeader('Content-Length', Buffer.byteLength(body));
+  if (body !== undefined) request.setHeader('Content-Length', body.length);
   request.setHeader('Accept-Encoding', 'gzip');
   request.once('socket', (socket) => {
     if (socket.connecting) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', startConnectTimer(request));

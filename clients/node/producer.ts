@@ -71,9 +71,11 @@ export class Producer {
    */
   send(event: NewEvent): Promise<Receipt> {
     const { pending, receipt } = encodeEvent(this.#transport, event, this.#sentCount++);
+    const couldLinger = this.#mayLinger();
     this.#bufferedBytes += pending.sizeBytes;
     const isFirst = this.#lanes.add(pending);
-    if (isFirst || !this.#mayLinger()) this.#sendDueBatches();
+    // With a backlog, every lane that may send has done so, and the end of its request starts the next.
+    if (isFirst || (couldLinger && !this.#mayLinger())) this.#sendDueBatches();
     return receipt;
   }
 
