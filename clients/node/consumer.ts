@@ -1,10 +1,10 @@
 import { Commits } from './commits.js';
-import { Deadline } from './deadline.js';
+import { Deadline, nextTurn } from './deadline.js';
 import { OttlaError } from './errors.js';
 import type { StoredEvent } from './events.js';
 import { awaitHandler, type BatchHandler, type Handler, runHandler } from './handler.js';
 import { type ConsumeOptions, Member } from './member.js';
-import { eventsOf, MAX_EVENTS, nextTurn } from './page.js';
+import { eventsOf, MAX_EVENTS } from './page.js';
 import { Shutdown } from './shutdown.js';
 import { addTraceContext, traceContextOf, withTraceContext } from './trace.js';
 import { commitTransaction, type TransactionEvent } from './transaction.js';

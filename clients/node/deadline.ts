@@ -6,6 +6,14 @@ const TIMER_PRECISION_MS = 10;
 /** The actions of one signal share a listener, because Node warns of a leak at more than ten. */
 const actionsBySignal = new WeakMap<AbortSignal, Set<() => void>>();
 
+/** It is looked up once, so that the fake timers of an application's test do not stall a call. */
+const runSoon: (action: () => void) => unknown = globalThis.setImmediate ?? setTimeout;
+
+/** Resolves once the event loop has run its pending I/O. */
+export function nextTurn(): Promise<void> {
+  return new Promise((resolve) => runSoon(resolve));
+}
+
 /** Calls `action` when the signal aborts, unless it already has. */
 export function onAbort(signal: AbortSignal | undefined, action: () => void): Cancel {
   if (!signal) return () => {};

@@ -6,7 +6,13 @@ import { schedule } from './deadline.js';
 export type HttpRequest = { method: string; headers: Record<string, string>; body?: string; signal: AbortSignal };
 
 /** A complete response, from Ottla or a gateway. The names of its headers are in lower case. */
-export type Reply = { status: number; headers: { 'content-type'?: string; 'retry-after'?: string }; text: string };
+export type Reply = {
+  status: number;
+  headers: { 'content-type'?: string; 'retry-after'?: string };
+  text: string;
+  /** Whether the request had a trace context when it left. Undefined if the runtime does not tell. */
+  wasTraced?: boolean;
+};
 
 /** Follows no redirect. An abort of the signal closes the request's connection, in any state. */
 type Sender = (url: URL, request: HttpRequest) => Promise<Reply>;
@@ -69,10 +75,9 @@ async function createSender(proxy: URL | undefined): Promise<Sender> {
   };
 }
 
-async function exchange(request: ClientRequest, bodyText: string | undefined): Promise<Reply> {
-  const body = bodyText === undefined ? undefined : Buffer.from(bodyText);
+async function exchange(request: ClientRequest, body: string | undefined): Promise<Reply> {
   // Node would send the body of a DELETE without its length.
-  if (body !== undefined) request.setHeader('Content-Length', body.length);
+  if (body !== undefined) request.setHeader('Content-Length', Buffer.byteLength(body));
   request.setHeader('Accept-Encoding', 'gzip');
   request.once('socket', (socket) => {
     if (socket.connecting) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', startConnectTimer(request));
@@ -86,7 +91,7 @@ async function exchange(request: ClientRequest, bodyText: string | undefined): P
   const text = String(response.headers['content-encoding'] === 'gzip' && bytes.length > 0 ? await gunzip(bytes) : bytes);
   // A gateway may respond without reading the rest of the body.
   if (!request.writableFinished) request.destroy();
-  return { status: response.statusCode!, headers: response.headers, text };
+  return { status: response.statusCode!, headers: response.headers, text, wasTraced: request.hasHeader('traceparent') };
 }
 
 /** Unlike an iterator, a listener never pauses the socket, so a page arrives in the few turns between handlers. */

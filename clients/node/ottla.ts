@@ -1,5 +1,4 @@
 // A client for the Ottla HTTP API, for Node 26 and later. See docs/clients.md.
-import { BatchSender, encodeEvent } from './batch-sender.js';
 import { consume, consumeBatches, transform, type Transformer } from './consumer.js';
 import type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 import type { BatchHandler, Handler } from './handler.js';
@@ -7,6 +6,7 @@ import type { Job } from './job.js';
 import { Jobs } from './jobs.js';
 import type { ConsumeOptions } from './member.js';
 import { Producer, type ProducerOptions } from './producer.js';
+import { Publisher } from './publisher.js';
 import { type Page, type PageOptions, read, stream, type StreamOptions } from './reader.js';
 import type * as types from './resource-types.js';
 import { Resources, Schedules, Topics, Webhooks } from './resources.js';
@@ -50,6 +50,7 @@ export class Ottla {
   /** @experimental */
   readonly schedules: Schedules;
   readonly #transport: Transport;
+  readonly #publisher: Publisher;
 
   /**
    * @param urls the server URL, or comma-separated node URLs; after a retriable error, the client switches to the next one
@@ -58,6 +59,7 @@ export class Ottla {
    */
   constructor(urls: string, options: Options = {}) {
     this.#transport = new Transport(urls, options);
+    this.#publisher = new Publisher(this.#transport);
     this.topics = new Topics(this.#transport, 'topic');
     this.queues = new Resources(this.#transport, 'queue');
     this.jobs = new Jobs(this.#transport);
@@ -67,16 +69,13 @@ export class Ottla {
   }
 
   /**
-   * Publishes one event, and resolves when it is committed. Concurrent calls are not ordered.
+   * Publishes one event, and resolves when it is committed. Concurrent calls are not ordered. Those without a signal may share a request.
    *
    * @throws OttlaError on a non-retriable error, or when `timeoutMs` has elapsed
    * @throws TypeError if JSON cannot represent the event
    */
   async publish(topic: string, event: NewEvent, options: CallOptions = {}): Promise<Receipt> {
-    const sender = new BatchSender(this.#transport, topic, { batchBytes: 0, signal: signalOf(options) });
-    const { pending, receipt } = encodeEvent(this.#transport, event);
-    void sender.send([pending], pending.queuedAtMs);
-    return receipt;
+    return this.#publisher.publish(topic, event, signalOf(options));
   }
 
   /**

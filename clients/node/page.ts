@@ -1,4 +1,5 @@
 // What all readers share: the size of a page, and the parsing of its events.
+import { nextTurn } from './deadline.js';
 import { parseEvents } from './event-json.js';
 import { extractId, type StoredEvent } from './events.js';
 
@@ -16,15 +17,14 @@ export function isLarge({ eventsText = '' }: { eventsText?: string }): boolean {
 }
 
 /** Parses the events of a page. Call it once. */
-export async function eventsOf<E extends StoredEvent>(page: Unparsed<{ events: E[] }>): Promise<E[]> {
-  // The request for the next page leaves first, so that the server works meanwhile.
-  if (isLarge(page)) await nextTurn();
+export function parseEventsOf<E extends StoredEvent>(page: Unparsed<{ events: E[] }>): E[] {
   const events = page.eventsText === undefined ? page.events : parseEvents<E>(page.eventsText);
   events.forEach(extractId);
   return events;
 }
 
-/** Lets the event loop run its timers and I/O. */
-export function nextTurn(): Promise<void> {
-  return new Promise((resolve) => (globalThis.setImmediate ?? setTimeout)(() => resolve()));
+/** Like `parseEventsOf`, but first lets the request for the next page leave, so that the server works meanwhile. */
+export async function eventsOf<E extends StoredEvent>(page: Unparsed<{ events: E[] }>): Promise<E[]> {
+  if (isLarge(page)) await nextTurn();
+  return parseEventsOf(page);
 }

@@ -1,7 +1,7 @@
 import { Deadline } from './deadline.js';
 import { type Key, keyField, type StreamEvent } from './events.js';
 import { toJson } from './json.js';
-import { eventsOf, isLarge, MAX_EVENTS, type Unparsed } from './page.js';
+import { eventsOf, isLarge, MAX_EVENTS, parseEventsOf, type Unparsed } from './page.js';
 import { Prefetch } from './prefetch.js';
 import { type Send, signalOf, type Transport } from './transport.js';
 
@@ -79,7 +79,7 @@ export async function read<T>(transport: Transport, topic: string, options: Page
   const attempt = (send: Send) => fetchPage<T>(transport, send, topic, { ...options, waitMs: remainingWaitMs() });
   const { eventsText, ...page } = await transport.retry(attempt, transport.call(options, waitEndsAtMs));
   warnOfDeleted(transport, page);
-  return { ...page, events: await eventsOf({ events: page.events, eventsText }) };
+  return { ...page, events: parseEventsOf({ events: page.events, eventsText }) };
 }
 
 /** See `Ottla.stream`. */

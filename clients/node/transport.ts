@@ -47,6 +47,8 @@ const TRANSIENT_LIMITS = ['too_many_ids', 'too_many_producers'];
 export class Transport {
   readonly options: Readonly<Options>;
   readonly timeoutMs: number;
+  /** Whether instrumentation has added a trace context to any request. Undefined until the first response, and in other runtimes. */
+  isInstrumented: boolean | undefined;
   /** The first is in use. */
   readonly #endpoints: Endpoint[];
   readonly #tokens: Tokens;
@@ -160,6 +162,7 @@ export class Transport {
     const body = typeof request.body === 'object' ? toJson(request.body) : request.body;
     const token = await this.#tokens.get(signal);
     const reply = await endpoint.exchange(request, body, token.text, signal);
+    if (!request.headers?.traceparent) this.isInstrumented ||= reply.wasTraced;
     visit.retryAtMs = performance.now() + retryAfterMs(reply);
     try {
       return endpoint.parse(reply, request);
