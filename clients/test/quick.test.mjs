@@ -3,59 +3,17 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { getEventListeners, once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import http from 'node:http';
 import net from 'node:net';
-import { text } from 'node:stream/consumers';
-import { describe, test } from 'node:test';
+import { describe } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { Ottla } from 'ottla';
 import * as testing from 'ottla/testing';
-
-const range = (length) => Array.from({ length }, (_, n) => n);
-const never = () => new Promise(() => {});
-const it = (claim, body) => test(claim, { timeout: 90_000 }, body);
-
-const json = (body, status = 200) => ({ status, headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
-const problem = (status, code, retriable, headers) => ({
-  status,
-  headers: { 'Content-Type': 'application/problem+json', ...headers },
-  body: JSON.stringify({ status, code, retriable, may_be_appended: false }),
-});
-const gatewayError = (status = 404) => ({ status, body: 'page not found' });
-const stored = ({ body }) => json({ cluster: 'main', events: body.events.map((_, offset) => ({ partition: 0, offset })) }, 201);
-
-function deferred() {
-  let resolve;
-  return Object.assign(new Promise((action) => (resolve = action)), { resolve });
-}
-
-/** Starts a server whose `respond` gets each request and its index. Returns it with a client, and the client's warnings. */
-async function startStub(t, respond, options) {
-  const requests = [];
-  const server = http.createServer(async (incoming, response) => {
-    const body = await text(incoming).catch(() => undefined);
-    if (body === undefined) return;
-    const { pathname: path, searchParams: query } = new URL(incoming.url, 'http://stub');
-    const { method, url, headers } = incoming;
-    const content = { text: body, body: body && JSON.parse(body), bytes: body.length };
-    const request = { method, url, path, query, headers, ...content, atMs: performance.now() };
-    const reply = await respond(request, requests.push(request) - 1);
-    response.writeHead(reply.status, reply.headers).end(reply.body);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
-  const url = `http://127.0.0.1:${server.address().port}`;
-  const warnings = [];
-  return { url, requests, warnings, ottla: new Ottla(url, { warn: (message) => warnings.push(message), ...options }) };
-}
-
-/** Runs a script that has `Ottla` in another process. Resolves to its output once it has ended by itself. */
-async function runScript(script, env) {
-  const args = ['--input-type=module', '-e', `import { Ottla } from 'ottla';\n${script}`];
-  return (await promisify(execFile)(process.execPath, args, { env, timeout: 25_000 })).stdout;
-}
+import './reading.test.mjs';
+import {
+  beforeAttemptTimeout, deferred, gatewayError, it, json, never, problem, range, runScript, startStub, stored,
+} from './stub-server.mjs';
 
 describe('the table of retries.md', () => {
   const rows = [...readFileSync('retries.md', 'utf8').matchAll(/^\| `([\w-]+)` \| (\d+) \|(.*)\|$/gm)].map(([, name, status, rest]) => {
@@ -188,11 +146,6 @@ const calls = {
   resendJobs: (ottla, options) => ottla.jobs.resend('q', { since: 0 }, options),
   request: (ottla, options) => ottla.request('GET', '/topic', undefined, options),
 };
-
-/** Rejects if the promise has not settled well before the 30 seconds that one attempt may take. */
-function beforeAttemptTimeout(promise) {
-  return Promise.race([promise, sleep(20_000, undefined, { ref: false }).then(() => assert.fail('The call has not ended.'))]);
-}
 
 describe('deadlines and cancellation', { concurrency: true }, () => {
   it('each call ends at its deadline', async (t) => {
@@ -525,163 +478,6 @@ describe('values', () => {
     for (const form of [bytes, Buffer.from(bytes), bytes.slice().buffer]) await ottla.publish('t', { key: form, value: form });
     assert.deepEqual(requests.map(({ body }) => body.events[0]), Array(3).fill({ key_base64: '/wD+', value_base64: '/wD+' }));
   });
-});
-
-/** The coordinator of a group with one member. Its cursors are the positions as JSON. */
-class Group {
-  assignment = [0, 1];
-  revoking = [];
-  committed = [0, 0];
-  /** The events that transactions have stored. */
-  results = [];
-  #announced = [];
-
-  constructor(endOffset, pageSize = endOffset) {
-    Object.assign(this, { endOffset, pageSize });
-  }
-
-  revoke(partition) {
-    this.assignment = this.assignment.filter((each) => each !== partition);
-    this.revoking.push(partition);
-  }
-
-  respond({ method, path, query, body }) {
-    if (method === 'DELETE') return { status: 204 };
-    if (path === '/consumer') return json({ consumer_id: 1 }, 201);
-    if (path === '/events') return this.#poll(query);
-    if (path.endsWith('/heartbeat')) return json(this.#membership());
-    const ends = JSON.parse(body.cursor);
-    const offsets = body.offsets ?? ends;
-    assert.ok(offsets.every(({ partition, offset }) => offset <= ends.find((end) => end.partition === partition).offset));
-    const owned = [...this.assignment, ...this.revoking];
-    if (!offsets.every(({ partition }) => owned.includes(partition))) return problem(409, 'not_assigned', false);
-    for (const { partition, offset } of offsets) this.committed[partition] = Math.max(offset, this.committed[partition]);
-    this.results.push(...(body.events ?? []));
-    return json({ committed: true });
-  }
-
-  #poll(query) {
-    this.revoking = this.revoking.filter((partition) => !this.#announced.includes(partition));
-    this.#announced = [...this.revoking];
-    const starts = JSON.parse(query.get('cursor') ?? '[]');
-    const maxEvents = query.get('max_events') ?? Infinity;
-    const events = [];
-    const positions = this.assignment.map((partition) => {
-      let offset = Math.max(starts.find((start) => start.partition === partition)?.offset ?? 0, this.committed[partition]);
-      const end = Math.min(this.endOffset, offset + this.pageSize);
-      while (offset < end && events.length < maxEvents) events.push({ topic: 't', partition, offset: offset++ });
-      return { partition, offset };
-    });
-    return json({ consumer_id: 1, ...this.#membership(), events, cursor: JSON.stringify(positions) });
-  }
-
-  #membership() {
-    const named = (partitions) => partitions.map((partition) => ({ topic: 't', partition }));
-    return { assignment: named(this.assignment), revoking: named(this.revoking) };
-  }
-}
-
-const SESSION_MS = 3_600_000;
-
-/**
- * Runs `consume` or `transform` until the handler has seen the last event of partition 1. `duringFirst` runs in the first handler, and
- * gets a function that makes the client complete a heartbeat. Returns the handled events as "PARTITION/OFFSET".
- */
-async function runMember(t, method, group, duringFirst) {
-  const { ottla } = await startStub(t, (request) => group.respond(request));
-  const intervals = t.mock.method(globalThis, 'setInterval').mock;
-  const heartbeat = () => intervals.calls.find((call) => call.arguments[1] === SESSION_MS / 3).arguments[0]();
-  const stop = new AbortController();
-  const handled = [];
-  await ottla[method]('t', { group: 'g', sessionTimeoutMs: SESSION_MS, signal: stop.signal }, async ({ partition, offset }) => {
-    if (handled.push(`${partition}/${offset}`) === 1) await duringFirst(heartbeat);
-    if (partition === 1 && offset === group.endOffset - 1) stop.abort();
-    return [{ topic: 'results', value: `${partition}/${offset}` }];
-  });
-  return handled;
-}
-
-describe('a consumer', () => {
-  for (const method of ['consume', 'transform']) {
-    it(`starts no handler for a partition that a heartbeat lacks: ${method}`, async (t) => {
-      const group = new Group(2);
-      const handled = await runMember(t, method, group, (heartbeat) => {
-        group.assignment = [1];
-        return heartbeat();
-      });
-      assert.deepEqual([handled, group.committed], [['0/0', '1/0', '1/1'], [0, 2]]);
-    });
-
-    it(`gives up a revoked partition without finishing its page: ${method}`, async (t) => {
-      const group = new Group(2);
-      const handled = await runMember(t, method, group, (heartbeat) => {
-        group.revoke(0);
-        return heartbeat();
-      });
-      assert.deepEqual([handled, group.revoking], [['0/0', '1/0', '1/1'], []]);
-      assert.deepEqual(group.committed, [method === 'consume' ? 1 : 0, 2]);
-      assert.deepEqual(group.results.map((result) => result.value), method === 'consume' ? [] : ['1/0', '1/1']);
-    });
-  }
-
-  for (const [cause, clock] of Object.entries({ freeze: performance, suspension: Date })) {
-    it(`drops its page after a ${cause}, and does not lower the offsets of a partition that it has regained`, async (t) => {
-      const group = new Group(4);
-      const handled = await runMember(t, 'consume', group, (heartbeat) => {
-        const now = clock.now.bind(clock);
-        t.mock.method(clock, 'now', () => now() + SESSION_MS);
-        group.committed = [3, 3];
-        return heartbeat();
-      });
-      assert.deepEqual([handled, group.committed], [['0/0', '0/3', '1/3'], [4, 4]]);
-    });
-  }
-
-  it('commits within a page, while a handler runs', async (t) => {
-    const group = new Group(3);
-    const committed = deferred();
-    const { ottla } = await startStub(t, (request) => {
-      if (request.path === '/offset') committed.resolve(request.body.offsets);
-      return group.respond(request);
-    });
-    const stop = new AbortController();
-
-    await ottla.consume('t', { group: 'g', signal: stop.signal }, async ({ offset }) => {
-      if (offset === 0) return;
-      stop.abort();
-      assert.deepEqual(await beforeAttemptTimeout(committed), [{ topic: 't', partition: 0, offset: 1 }]);
-    });
-  });
-
-  for (const seed of [1, 2, 3]) {
-    it(`skips nothing, and handles only what it owns, despite revocations and lost responses: seed ${seed}`, async (t) => {
-      let state = seed;
-      const random = (bound) => (state = (state * 48271) % 0x7fffffff) % bound;
-      const group = new Group(40, 3);
-      const stop = new AbortController();
-      const handled = [0, 0];
-      const { ottla } = await startStub(t, (request) => {
-        const absent = range(2).find((partition) => ![...group.assignment, ...group.revoking].includes(partition));
-        if (request.path === '/events' && group.revoking.length === 0 && random(3) === 0) {
-          if (absent === undefined) group.revoke(random(2));
-          else group.assignment.push(absent);
-        }
-        const fault = random(12);
-        const reply = fault === 0 ? gatewayError() : group.respond(request);
-        if (group.committed.some((offset, partition) => offset > handled[partition])) stop.abort('An unhandled event was committed.');
-        if (group.committed.every((offset) => offset === group.endOffset)) stop.abort('done');
-        return fault === 1 ? gatewayError() : reply;
-      });
-
-      await ottla.consume('t', { group: 'g', sessionTimeoutMs: SESSION_MS, signal: stop.signal }, ({ partition, offset }) => {
-        assert.deepEqual([group.assignment.includes(partition), group.revoking], [true, []]);
-        assert.ok(offset <= handled[partition], `${partition}/${handled[partition]} was skipped.`);
-        handled[partition] = Math.max(handled[partition], offset + 1);
-      });
-
-      assert.equal(stop.signal.reason, 'done');
-    });
-  }
 });
 
 describe('a forward proxy', () => {
