@@ -4,7 +4,7 @@ import { traceContextOf, withTraceContext } from './trace.js';
 /** Application code that processes one event. It may return a promise or an array of promises, which is awaited. @stable */
 export type Handler<E> = (event: E) => unknown;
 
-/** Application code that processes the events of one page, at least one. Its result is awaited like that of a `Handler`. @stable */
+/** Application code that processes the events of one page, at least one. Its result is awaited like that of a `Handler`. @experimental */
 export type BatchHandler<E> = (events: E[]) => unknown;
 
 const MAX_REASON_CHARS = 200;

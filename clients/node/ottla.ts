@@ -117,6 +117,7 @@ export class Ottla {
    * the server only if the batch has one event. The handler does not run in the trace context of any event.
    *
    * @throws OttlaError on a non-retriable error
+   * @experimental
    */
   consumeBatches<T>(topic: string, options: ConsumeOptions, handle: BatchHandler<StoredEvent<T>>): Promise<void> {
     return consumeBatches(this.#transport, topic, options, handle);
@@ -151,7 +152,8 @@ export class Ottla {
 
   /**
    * Yields the events of all partitions as they arrive. Stores nothing on the server, and resumes at its position after any outage.
-   * With `key` and the order `newest`, it ends after the oldest event. With `until`, it ends after the events that exist.
+   * In a backlog, it fetches one page ahead. With `key` and the order `newest`, it ends after the oldest event. With `until`, it ends after
+   * the events that exist.
    *
    * @throws OttlaError on a non-retriable error
    */

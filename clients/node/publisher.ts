@@ -16,7 +16,8 @@ export class Publisher {
   readonly #transport: Transport;
   /** The batches that are sent at the end of this turn. Events with an id have their own, because the others would get generated ids. */
   readonly #openBatches = new Map<string, Batch>();
-  #batchesInFlight = 0;
+  #incompleteCalls = 0;
+  readonly #onComplete = () => void this.#incompleteCalls--;
 
   constructor(transport: Transport) {
     this.#transport = transport;
@@ -26,7 +27,9 @@ export class Publisher {
   publish(topic: string, event: NewEvent, signal: AbortSignal | undefined): Promise<Receipt> {
     const { pending, receipt } = encodeEvent(this.#transport, event);
     // A signal cancels a whole request, and the trace context that instrumentation adds to a request belongs to one caller.
-    const mayShare = this.#batchesInFlight > 0 && !signal && this.#transport.isInstrumented === false;
+    const mayShare = this.#incompleteCalls > 0 && !signal && this.#transport.isInstrumented === false;
+    this.#incompleteCalls++;
+    receipt.then(this.#onComplete, this.#onComplete);
     if (mayShare) this.#addToBatch(topic, pending);
     else void this.#send(topic, [pending], signal);
     return receipt;
@@ -49,14 +52,11 @@ export class Publisher {
   }
 
   async #send(topic: string, events: PendingEvent[], signal?: AbortSignal): Promise<void> {
-    this.#batchesInFlight++;
     try {
       const sender = new BatchSender(this.#transport, topic, { batchBytes: events.length > 1 ? MAX_SHARED_BYTES : 0, signal });
       await sender.send(events, events[0].queuedAtMs);
     } catch (invalidTopic) {
       for (const event of events) event.reject(invalidTopic);
-    } finally {
-      this.#batchesInFlight--;
     }
   }
 }

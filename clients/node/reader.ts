@@ -13,7 +13,7 @@ export interface ReadOptions {
   filter?: string;
   /** Whether values with a schema id are returned as stored, in `value_base64`, instead of as JSON. Default: false. */
   raw?: boolean;
-  /** The maximum number of events per response: 1 to 100,000. Default: as many as fit in about 1 MiB, but 500 for `transform`. */
+  /** The maximum number of events per response: 1 to 100,000. Default: 500 for `read` and `transform`, else about 1 MiB of them. */
   maxEvents?: number;
   /** Stops reading. */
   signal?: AbortSignal;
@@ -88,8 +88,9 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
   const call = { deadline: new Deadline(), signal };
   const skips = new SkipLog(transport);
   const isBackwards = options.order === 'newest';
+  const maxEvents = options.maxEvents ?? MAX_EVENTS;
   const request = (cursor: string | undefined, waitMs: number) =>
-    new Prefetch(transport, call, (send) => fetchPage<T>(transport, send, topic, { ...options, cursor, waitMs }));
+    new Prefetch(transport, call, (send) => fetchPage<T>(transport, send, topic, { ...options, cursor, maxEvents, waitMs }));
   let { cursor } = options;
   let ahead: ReturnType<typeof request> | undefined;
   try {
@@ -104,7 +105,7 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
       // A request ahead never waits, and follows only a page that suggests a backlog. An abandoned iterator thus keeps no process alive.
       ahead = !isLast && isLarge(page) ? request(cursor, 0) : undefined;
       const events = await eventsOf(page);
-      if (!isLast && events.length === options.maxEvents) ahead ??= request(cursor, 0);
+      if (!isLast && events.length === maxEvents) ahead ??= request(cursor, 0);
       for (const event of events) {
         if (signal?.aborted) return;
         yield event;
@@ -120,7 +121,7 @@ async function fetchPage<T>(transport: Transport, send: Send, topic: string, opt
   const { from, until, filter, raw, cursor, order, maxEvents, waitMs } = options;
   const key = 'key' in options ? keyField(options.key!) : {};
   const selection = { topic, partition: 'all', ...key, order, from, until, filter };
-  const query = { ...selection, raw, cursor, cursors: true, max_events: maxEvents ?? MAX_EVENTS, wait_ms: waitMs };
+  const query = { ...selection, raw, cursor, cursors: true, max_events: maxEvents, wait_ms: waitMs };
   return send({ method: 'GET', path: transport.path(['events'], query), expects: 'events', isPage: true, waitMs });
 }
 

@@ -101,7 +101,9 @@ test('the Node client', async (suite) => {
   await it('recognizes a retry by sequence after more concurrent publishes than the server remembers', async ({ ottla, topic, proxy }) => {
     const direct = new Ottla(server.url);
     const event = { key: 'k', value: 1 };
-    const publishMany = () => Promise.all(range(22).map(async () => { for (const _ of range(50)) await direct.publish(topic, event); }));
+    // With a signal, each call has its own request.
+    const publish = () => direct.publish(topic, event, { signal: new AbortController().signal });
+    const publishMany = () => Promise.all(range(22).map(async () => { for (const _ of range(50)) await publish(); }));
     const dropped = proxy.dropResponse(/^POST/, publishMany);
 
     assert.equal((await ottla.publish(topic, event)).offset, 0);
@@ -284,7 +286,7 @@ test('the Node client', async (suite) => {
   await it('skips nothing if the first poll, a later poll and a commit lose their responses', async ({ ottla, topic, proxy }) => {
     await fill(topic, range(1200));
     const faults = [/^GET/, /^GET.*cursor/, /^POST \/offset/].map((pattern) => proxy.dropResponse(pattern));
-    assert.deepEqual(await consumeUpTo(1199, ottla, topic), range(1200));
+    assert.deepEqual(await consumeUpTo(1199, ottla, topic, undefined, { maxEvents: 500 }), range(1200));
     await Promise.all(faults);
     assert.ok(await server.hasCommittedAll(topic, topic));
   });
@@ -321,6 +323,37 @@ test('the Node client', async (suite) => {
     stop.abort();
     await Promise.all(members);
     assert.deepEqual([...seen.a, ...seen.b].sort((x, y) => x - y), range(count));
+  });
+
+  await it('repeats no event of a backlog while members join and leave', async ({ ottla, topic }) => {
+    await server.request('/events', { topic, events: range(3000).map((value) => ({ partition: value % 2, value })) });
+    const seen = [];
+    const [stopFirst, stopSecond] = [new AbortController(), new AbortController()];
+    const options = ({ signal }) => ({ group: topic, maxEvents: 20, signal });
+    let second;
+    const handleBatch = (events) => {
+      seen.push(...events.map((event) => event.value));
+      stopFirst.abort();
+    };
+
+    await ottla.consume(topic, options(stopFirst), async ({ value }) => {
+      if (seen.push(value) === 50) second = ottla.consumeBatches(topic, options(stopSecond), handleBatch);
+      if (second) await sleep(20);
+    });
+    await until(() => server.hasCommittedAll(topic, topic));
+    stopSecond.abort();
+    await second;
+
+    assert.deepEqual(seen.sort((a, b) => a - b), range(3000));
+  });
+
+  await it('skips nothing after a seek past what it has fetched ahead', async ({ ottla, topic }) => {
+    await fill(topic, range(6));
+    const seek = async () => {
+      const { consumers } = await server.request(`/consumer?group=${topic}`);
+      await server.request(`/consumer/${consumers[0].consumer_id}/seek`, { to: 'latest' });
+    };
+    assert.deepEqual(await consumeUpTo(5, ottla, topic, seek, { maxEvents: 2 }), range(6));
   });
 });
 
