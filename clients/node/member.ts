@@ -1,8 +1,9 @@
+import { nextTurn } from './deadline.js';
 import { NO_CONTENT } from './endpoint.js';
 import { OttlaError } from './errors.js';
 import type { StoredEvent } from './events.js';
 import { reasonOf, UnusableHandler } from './handler.js';
-import type { Unparsed } from './page.js';
+import { isLarge, type Unparsed } from './page.js';
 import { Prefetch } from './prefetch.js';
 import { type Page, POLL_WAIT_MS, type ReadOptions, SkipLog } from './reader.js';
 import type { Shutdown } from './shutdown.js';
@@ -122,13 +123,16 @@ export class Member<T> {
     });
     if (!page) return undefined;
     this.#skips.report(page);
-    if (!this.#checkLapsed() && this.#usablePartitions?.size) this.#pollAhead(page.cursor, polling);
+    if (!this.#checkLapsed() && this.#usablePartitions?.size) this.#pollAhead(page, polling);
     return page;
   }
 
-  #pollAhead(cursor: string, { maxEvents, commit }: Polling): void {
+  #pollAhead(page: GroupPage<T>, { maxEvents, commit }: Polling): void {
+    const { cursor } = page;
+    // The handlers of a small page start first, so that a single event does not wait for the request.
+    const start = isLarge(page) ? undefined : nextTurn();
     this.#ahead = new Prefetch(this.#transport, this.#shutdown, async (send, isRetry) => {
-      if (isRetry) await commit?.();
+      await (isRetry ? commit?.() : start);
       return this.#sendPoll(send, cursor, maxEvents, !isRetry);
     });
   }
