@@ -95,7 +95,7 @@ public final class EventJson {
       out.raw(",\"decode_error\":").string(error.get());
     }
     writeHeaders(out, event.headers());
-    out.raw(",\"uid\":\"").raw(source.uids.of(event)).raw('"');
+    out.raw(",\"uid\":\"").raw(source.uids.encode(event)).raw('"');
     out.raw('}');
   }
 

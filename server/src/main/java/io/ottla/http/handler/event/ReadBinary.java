@@ -112,15 +112,16 @@ final class ReadBinary {
       var uids = new EventUids(run.topic(), run.partition());
       for (StoredRecord event : events.subList(0, count)) {
         cursor = cursors == null ? null : cursors.after(i, event.offset() + 1);
-        writeEvent(event, uids.of(event));
+        writeEvent(event, uids.encode(event));
       }
     }
   }
 
-  private void writeEvent(StoredRecord event, String uid) {
+  private void writeEvent(StoredRecord event, ByteBuffer uid) {
     out.raw(number.putLong(0, event.offset()).array(), 0, Long.BYTES);
     out.raw(number.putLong(0, event.timestampMs()).array(), 0, Long.BYTES);
-    writeBytes(uid.getBytes(US_ASCII));
+    writeInt(uid.remaining());
+    out.raw(uid);
     writeBytes(cursor);
     writeContent(event.decodedKey(), event.readableKey());
     writeContent(event.decoded(), event.readableValue());

@@ -1,5 +1,7 @@
 package io.ottla.service.fetch.reader;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
@@ -33,11 +35,13 @@ import org.jspecify.annotations.Nullable;
 public final class EventUids {
   private static final HexFormat HEX = HexFormat.of();
   private static final int BUFFER_BYTES = 512;
+  private static final int MAX_UID_BYTES = 64;
   private static final int ABSENT_LENGTH = -1;
 
   private final Topic topic;
   private final int partition;
-  private final String ownPrefix;
+  private final byte[] ownPrefix;
+  private final ByteBuffer uid = ByteBuffer.allocate(MAX_UID_BYTES);
   private final CRC32C crc = new CRC32C();
 
   /** Collects the checksum's input, since the CRC allocates a copy of any read-only buffer. */
@@ -56,10 +60,33 @@ public final class EventUids {
 
   /** Returns the uid of the record with this offset and {@link #checksum}. */
   public String of(long offset, int checksum) {
-    return prefixAt(offset) + offset + "-" + HEX.toHexDigits(checksum);
+    return US_ASCII.decode(encode(offset, checksum)).toString();
   }
 
-  private String prefixAt(long offset) {
+  /** Returns a record's uid in ASCII, without allocating. The next call overwrites it. */
+  public ByteBuffer encode(StoredRecord record) {
+    return encode(record.offset(), checksum(record));
+  }
+
+  /** Writes from the end, because the number of digits is not known in advance. */
+  private ByteBuffer encode(long offset, int checksum) {
+    byte[] text = uid.array();
+    int start = text.length;
+    for (int shift = 0; shift < Integer.SIZE; shift += 4) {
+      text[--start] = (byte) HEX.toLowHexDigit(checksum >>> shift);
+    }
+    text[--start] = '-';
+    long remaining = offset;
+    do {
+      text[--start] = (byte) ('0' + remaining % 10);
+      remaining /= 10;
+    } while (remaining > 0);
+    byte[] prefix = prefixAt(offset);
+    System.arraycopy(prefix, 0, text, start - prefix.length, prefix.length);
+    return uid.position(start - prefix.length);
+  }
+
+  private byte[] prefixAt(long offset) {
     for (TopicOrigin origin : topic.origins()) {
       if (offset < origin.endOffset(partition)) {
         return prefix(origin.topicId());
@@ -68,9 +95,9 @@ public final class EventUids {
     return ownPrefix;
   }
 
-  private String prefix(UUID topicId) {
+  private byte[] prefix(UUID topicId) {
     long origin = topicId.getMostSignificantBits() ^ topicId.getLeastSignificantBits();
-    return HEX.toHexDigits(origin) + "-" + partition + "-";
+    return (HEX.toHexDigits(origin) + "-" + partition + "-").getBytes(US_ASCII);
   }
 
   /** Returns the part of a record's uid that depends on its content. */
