@@ -6,10 +6,12 @@ from base64 import b64decode, b64encode
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import UTC, datetime
-from typing import Any
+from typing import Any, TypeVar
 
 from ._json import to_json
 from ._trace import trace_context_of
+
+_T = TypeVar("_T")
 
 #: Stability: stable.
 Headers = Mapping[str, str | bytes | None]
@@ -131,22 +133,33 @@ def _decode(name: str, fields: Any) -> Any:
     return b64decode(fields[f"{name}_base64"]) if f"{name}_base64" in fields else fields.get(name)
 
 
+def _create(kind: type[_T], fields: dict[str, object]) -> _T:
+    """Creates an instance of a frozen dataclass from all its fields. Its constructor would make a call for each of them."""
+    instance = object.__new__(kind)
+    object.__setattr__(instance, "__dict__", fields)
+    return instance
+
+
 def parse_event(fields: Any) -> Event:
-    headers = fields.get("headers") or {header["name"]: _decode("value", header) for header in fields.get("header_list", [])}
-    event_id = headers.pop("ottla-id", None)
-    return Event(
-        topic=fields["topic"],
-        partition=fields["partition"],
-        offset=fields["offset"],
-        timestamp_ms=fields["timestamp"],
-        id=event_id,
-        key=_decode("key", fields),
-        value=_decode("value", fields),
-        headers=headers,
-        uid=fields["uid"],
-        raw_value=fields.get("raw_value"),
-        schema_id=fields.get("schema_id"),
-        key_schema_id=fields.get("key_schema_id"),
-        decode_error=fields.get("decode_error"),
-        cursor=fields.get("cursor"),
-    )
+    get = fields.get
+    if "header_list" in fields:
+        headers = {header["name"]: _decode("value", header) for header in fields["header_list"]}
+    else:
+        headers = get("headers") or {}
+    attributes = {
+        "topic": fields["topic"],
+        "partition": fields["partition"],
+        "offset": fields["offset"],
+        "timestamp_ms": fields["timestamp"],
+        "id": headers.pop("ottla-id", None),
+        "key": fields["key"] if "key" in fields else _decode("key", fields),
+        "value": fields["value"] if "value" in fields else _decode("value", fields),
+        "headers": headers,
+        "uid": fields["uid"],
+        "raw_value": get("raw_value"),
+        "schema_id": get("schema_id"),
+        "key_schema_id": get("key_schema_id"),
+        "decode_error": get("decode_error"),
+        "cursor": get("cursor"),
+    }
+    return _create(Event, attributes)

@@ -7,8 +7,8 @@ from datetime import datetime
 from typing import Any, Literal, cast
 
 from ._events import Event, Receipt, encode, iso_time, key_field, milliseconds, parse_event, position_of, selector_fields
-from ._json import parse_events
 from ._log import warn
+from ._raw_values import parse_events
 from ._resend import range_fields, resend
 from ._transport import Request, Transport, has
 from .models import ChangedJobs, ClearedKey, HistoryEntry, JobConditions, JobState, Position, ResentEvents

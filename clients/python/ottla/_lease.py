@@ -9,8 +9,8 @@ from typing import Any, Literal
 
 from ._errors import OttlaError
 from ._events import NewEvent
-from ._json import parse_events
 from ._log import warn
+from ._raw_values import parse_events
 from ._transaction import commit_transaction, serialize_events
 from ._transport import Call, Request, Transport, has
 

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._events import Event, key_field, milliseconds, parse_event
-from ._json import parse_events
 from ._log import warn
+from ._raw_values import parse_events
 from ._transport import Call, Request, Transport, has
 
 _STREAM_WAIT_SECONDS = 5
