@@ -2,19 +2,21 @@
 
 import asyncio
 import ssl
+import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping
+from contextlib import closing
 from datetime import datetime
-from typing import Any, Literal, Self, Unpack
+from typing import Any, Literal, Self, TypeVar, Unpack
 
 from ._buffer import Limits
-from ._consumer import Consumer, GroupReader, Transformer
+from ._consumer import BatchConsumer, Consumer, GroupReader, Transformer
 from ._events import Event, Headers, NewEvent, Receipt
-from ._handler import await_handler, in_own_task, require_callable
+from ._handler import await_handler, in_own_context, in_own_task, require_callable, watch_cancellation
 from ._http import close_connections
 from ._job import AsyncJob
 from ._jobs import AsyncJobs
 from ._lease import QueueClient
-from ._loop import run_async
+from ._loop import TURN_SECONDS, run_async
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import AsyncProducer
@@ -28,12 +30,14 @@ from ._transaction import TransactionReceipt, prepare_transaction
 from ._transport import Request, Transport, is_anything
 from .models import ManifestChanges
 
+_W = TypeVar("_W")
+
 
 class AsyncOttla:
     """`Ottla` for asyncio. Its methods have the same parameters and errors. Await them, and iterate over lists with `async for`.
 
-    Handlers are tasks of the caller's event loop. All requests run on one other event loop, so leases and sessions are renewed even while
-    the caller's is blocked, and a client works on any number of loops. A cancelled call aborts its request, which may still take effect.
+    Handlers run on the caller's event loop. All requests run on one other event loop, so leases and sessions are renewed even while the
+    caller's is blocked, and a client works on any number of loops. A cancelled call aborts its request, which may still take effect.
 
     Stability: experimental.
     """
@@ -126,7 +130,20 @@ class AsyncOttla:
     ) -> None:
         """See `Ottla.consume`. Cancelling this call cancels the running handler, and commits the events before it."""
         consumer = Consumer(self._transport, topic, group, options, (stop or asyncio.Event()).is_set)
-        await _process_pages(consumer, lambda event: await_handler(handle, event), lambda event, _: consumer.mark_handled())
+        await _run_reader(consumer, handle)
+
+    async def consume_batches(
+        self,
+        topic: str,
+        handle: Callable[[list[Event]], Awaitable[object]],
+        *,
+        group: str,
+        stop: asyncio.Event | None = None,
+        **options: Unpack[GroupOptions],
+    ) -> None:
+        """See `Ottla.consume_batches`. Cancelling this call cancels the running handler, and commits the batches before it."""
+        consumer = BatchConsumer(self._transport, topic, group, options, (stop or asyncio.Event()).is_set)
+        await _run_reader(consumer, handle)
 
     async def transform(
         self,
@@ -139,7 +156,7 @@ class AsyncOttla:
     ) -> None:
         """See `Ottla.transform`."""
         transformer = Transformer(self._transport, topic, group, options, (stop or asyncio.Event()).is_set)
-        await _process_pages(transformer, lambda event: await_handler(convert, event), transformer.add_results)
+        await _run_reader(transformer, convert)
 
     async def stream(
         self,
@@ -155,10 +172,15 @@ class AsyncOttla:
     ) -> AsyncGenerator[Event, None]:
         """See `Ottla.stream`. To stop, leave the loop or cancel its task."""
         reader = TopicReader(self._transport, topic, start, until, filter, raw, key, order)
-        while page := await run_async(reader.poll(cursor)):
-            cursor = page.cursor
-            for event in page.events:
-                yield event
+        with closing(reader):
+            while page := await run_async(reader.poll(cursor)):
+                cursor = page.cursor
+                turn_ends_at = time.monotonic() + TURN_SECONDS
+                for event in page.events:
+                    yield event
+                    if time.monotonic() > turn_ends_at:
+                        await asyncio.sleep(0)
+                        turn_ends_at = time.monotonic() + TURN_SECONDS
 
     async def read(
         self,
@@ -190,22 +212,27 @@ class AsyncOttla:
         await run_async(close_connections())
 
 
-async def _process_pages(reader: GroupReader, handle: Callable[[Event], Awaitable[Any]], on_handled: Callable[[Event, Any], None]) -> None:
-    skipped = object()
-
-    async def handle_if_allowed(event: Event) -> object:
-        # Checked in the handler's task, because other tasks may block the loop before that starts.
-        return await handle(event) if reader.may_handle() else skipped
-
+async def _run_reader(reader: GroupReader[_W], handle: Callable[[_W], Awaitable[object]]) -> None:
     owner = current_process()
     try:
-        while page := await run_async(reader.next_page()):
-            for event in page.events:
-                with reader.recording_failure(page, event):
-                    result = await in_own_task(handle_if_allowed(event))
-                    if result is skipped:
-                        break
-                    on_handled(event, result)
+        while await run_async(reader.next_turn()):
+            try:
+                await in_own_task(_handle_turn(reader, handle, watch_cancellation()))
+            except Exception as error:
+                reader.record_failure(error)
+                raise
     finally:
         if current_process() == owner:  # The child of a handler that forks is no member.
             await run_async(reader.close())
+
+
+async def _handle_turn(reader: GroupReader[_W], handle: Callable[[_W], Awaitable[object]], is_cancelled: Callable[[], bool]) -> None:
+    has_task_been_cancelled = watch_cancellation()
+    for work, headers in reader.turn():
+        result = await in_own_context(await_handler(handle, work, headers))
+        if is_cancelled():  # The handler may have caught the cancellation without finishing.
+            return
+        reader.mark_handled(work, result)
+        # Some timeout libraries cancel the task and never reset its count, which would mislead the next handler.
+        if has_task_been_cancelled():
+            return

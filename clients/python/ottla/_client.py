@@ -1,20 +1,24 @@
 """The entry point of the library."""
 
+import asyncio
 import ssl
 import threading
+import time
 from collections.abc import Callable, Generator, Iterable, Mapping
+from contextlib import closing
 from datetime import datetime
-from typing import Any, Literal, Self, Unpack
+from functools import partial
+from typing import Any, Literal, Self, TypeVar, Unpack
 
 from ._blocking import IncomingWebhooks, Jobs, Queues, Schedules, Topics, Webhooks
 from ._buffer import Limits
-from ._consumer import Consumer, GroupReader, Transformer
+from ._consumer import BatchConsumer, Consumer, GroupReader, Transformer
 from ._events import Event, Headers, NewEvent, Receipt
 from ._handler import run_handler
 from ._http import close_connections
 from ._job import Job
 from ._lease import QueueClient
-from ._loop import run_blocking, until_stopped
+from ._loop import TURN_SECONDS, run_blocking, until_stopped
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import Producer
@@ -27,6 +31,8 @@ from ._trace import Tracer, use_trace_context
 from ._transaction import TransactionReceipt, prepare_transaction
 from ._transport import Request, Transport, is_anything
 from .models import ManifestChanges
+
+_W = TypeVar("_W")
 
 
 class Ottla:
@@ -158,15 +164,15 @@ class Ottla:
     ) -> None:
         """Consumes a topic as a member of a group, until `stop` is set.
 
-        Events are handled one at a time, at least once: an offset is committed only after its handler has returned, within five seconds.
-        No handler starts for a partition that the member has lost. If the handler raises, the member reports the event and the exception to
-        the server, and leaves the group. The exception then propagates.
+        Events are handled one at a time, at least once: an offset is committed only after its handler has returned, within about a second.
+        The next page is fetched meanwhile. No handler starts for a partition that the member has lost. If the handler raises, the member
+        reports the event and the exception to the server, and leaves the group. The exception then propagates.
 
         Args:
             start: The start position if there is no committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`.
             filter: A CEL expression that selects events. All members of the group must have the same one.
             raw: Whether values with a schema id are returned as the stored bytes, instead of as JSON.
-            max_events: The maximum number of events per response. Default: 500.
+            max_events: The maximum number of events per page, 1 to 100,000. By default, only a size of about 1 MiB limits a page.
             client_id: The name shown in the group's member list.
             session_timeout: Seconds without a heartbeat after which the member's partitions are reassigned, 1 to 3600. Default: 45.
 
@@ -175,12 +181,31 @@ class Ottla:
             TypeError: If the handler is a coroutine or generator function.
         """
         consumer = Consumer(self._transport, topic, group, options, (stop or threading.Event()).is_set)
+        _run_reader(consumer, partial(run_handler, handle))
 
-        def process(event: Event) -> None:
-            run_handler(handle, event)
-            consumer.mark_handled()
+    def consume_batches(
+        self,
+        topic: str,
+        handle: Callable[[list[Event]], object],
+        *,
+        group: str,
+        stop: threading.Event | None = None,
+        **options: Unpack[GroupOptions],
+    ) -> None:
+        """Like `consume`, but passes the events of each page to the handler as one list, which is never empty.
 
-        _process_pages(consumer, process)
+        A batch has the events that are available, up to `max_events` and about 1 MiB, in order within each partition. It is committed
+        after the handler has returned. If the handler raises, nothing of the batch is committed, and an event is reported to the server
+        only if it was the whole batch. The handler runs without a trace context.
+
+        Stability: experimental.
+
+        Raises:
+            OttlaError: On a non-retriable error.
+            TypeError: If the handler is a coroutine or generator function.
+        """
+        consumer = BatchConsumer(self._transport, topic, group, options, (stop or threading.Event()).is_set)
+        _run_reader(consumer, partial(run_handler, handle))
 
     def transform(
         self,
@@ -194,19 +219,19 @@ class Ottla:
         """Transforms a topic into others exactly once, as a member of a group, until `stop` is set. See `consume` for the options.
 
         `convert` returns the results of one event, and may be called again for the same event. The results of each page and its offsets
-        are committed in one transaction, so lower `max_events` if they could exceed 4 MiB. If `convert` raises, the exception propagates,
-        and the group resumes at the start of the page.
+        are committed in one transaction, so lower `max_events` from its default of 500 if they could exceed 4 MiB. If `convert` raises, the
+        exception propagates, and the group resumes at the start of the page.
 
         Raises:
             OttlaError: On a non-retriable error.
         """
         transformer = Transformer(self._transport, topic, group, options, (stop or threading.Event()).is_set)
 
-        def process(event: Event) -> None:
-            with use_trace_context(event.headers):
-                transformer.add_results(event, convert(event))
+        def process(event: Event, headers: Mapping[str, object]) -> list[NewEvent]:
+            with use_trace_context(headers):
+                return list(convert(event))
 
-        _process_pages(transformer, process)
+        _run_reader(transformer, process)
 
     def work(
         self,
@@ -257,19 +282,25 @@ class Ottla:
         """Yields the events of all partitions as they arrive, until `stop` is set. See `read` for the other arguments.
 
         Stores nothing on the server, and resumes at its position after any outage. Each event has the `cursor` after it. With the order
-        `newest`, the stream ends after the oldest event. With `until`, it ends after the events that exist.
+        `newest`, the stream ends after the oldest event. With `until`, it ends after the events that exist. It fetches one page of up to
+        about 1 MiB ahead.
 
         Raises:
             OttlaError: On a non-retriable error.
         """
         stop = stop or threading.Event()
         reader = TopicReader(self._transport, topic, start, until, filter, raw, key, order)
-        while not stop.is_set() and (page := run_blocking(until_stopped(reader.poll(cursor), stop.is_set))):
-            cursor = page.cursor
-            for event in page.events:
-                if stop.is_set():
-                    return
-                yield event
+        with closing(reader):
+            while not stop.is_set() and (page := run_blocking(until_stopped(reader.poll(cursor), stop.is_set))):
+                cursor = page.cursor
+                turn_ends_at = time.monotonic() + TURN_SECONDS
+                for event in page.events:
+                    if stop.is_set():
+                        return
+                    yield event
+                    if time.monotonic() > turn_ends_at:
+                        run_blocking(asyncio.sleep(0))  # Under gevent, this lets other greenlets run.
+                        turn_ends_at = time.monotonic() + TURN_SECONDS
 
     def read(
         self,
@@ -329,15 +360,16 @@ class Ottla:
         run_blocking(close_connections())
 
 
-def _process_pages(reader: GroupReader, process: Callable[[Event], None]) -> None:
+def _run_reader(reader: GroupReader[_W], process: Callable[[_W, Mapping[str, object]], object]) -> None:
     owner = current_process()
     try:
-        while page := run_blocking(reader.next_page()):
-            for event in page.events:
-                if not reader.may_handle():
-                    break
-                with reader.recording_failure(page, event):
-                    process(event)
+        while run_blocking(reader.next_turn()):
+            for work, headers in reader.turn():
+                try:
+                    reader.mark_handled(work, process(work, headers))
+                except Exception as error:
+                    reader.record_failure(error)
+                    raise
     finally:
         if current_process() == owner:  # The child of a handler that forks is no member.
             run_blocking(reader.close())

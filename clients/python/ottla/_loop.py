@@ -20,6 +20,8 @@ _R = TypeVar("_R")
 
 #: How long the remaining requests of a worker or consumer may take after a stop, once its handlers have returned.
 STOP_SECONDS = 8
+#: How long a reader runs handlers that never wait, before it lets other tasks and greenlets run.
+TURN_SECONDS = 0.01
 # A `threading.Event` has no callbacks, so a stop is noticed by polling.
 _STOP_CHECK_SECONDS = 0.1
 

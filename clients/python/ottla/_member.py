@@ -3,12 +3,14 @@
 import asyncio
 import math
 import time
+from functools import partial
 from typing import Any, TypedDict
 
 from ._errors import OttlaError
 from ._events import encode, milliseconds
 from ._log import warn
 from ._loop import STOP_SECONDS
+from ._poll_ahead import PollAhead
 from ._reader import Page, SkipLog, page_request, parse_page
 from ._transport import Call, Request, Transport, has, is_empty
 
@@ -29,9 +31,8 @@ class GroupOptions(TypedDict, total=False):
     session_timeout: float
 
 
-def _now() -> float:
-    """Like `time.monotonic`, but on Linux also counts the time for which the machine was suspended."""
-    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
+# Like `time.monotonic`, but on Linux also counts the time for which the machine was suspended.
+_now = partial(time.clock_gettime, time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic
 
 
 def _partitions(response: Any, field: str) -> frozenset[int]:
@@ -41,11 +42,12 @@ def _partitions(response: Any, field: str) -> frozenset[int]:
 class Member:
     """Joins a group, polls, and sends heartbeats. Owned by the I/O loop, except that any thread may call `may_handle`.
 
-    Invariant: `may_handle` is true only if the member has had its partitions without interruption since its latest poll was sent. A
-    heartbeat can revive an expired session, but another member may have advanced meanwhile, so only a new poll restores the ownership.
+    Invariant: `may_handle` is true only if the member has had its partitions without interruption since its latest `poll` was sent. A
+    heartbeat can revive an expired session, but another member may have advanced meanwhile, so only a new `poll` restores the ownership.
+    A poll that is sent ahead counts as a heartbeat. It releases no partition, because it never follows a response that may announce that.
     """
 
-    def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions) -> None:
+    def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions, default_max_events: int) -> None:
         if unknown := options.keys() - GroupOptions.__annotations__.keys():
             raise TypeError(f"Unexpected keyword arguments: {sorted(unknown)}")
         self._transport = transport
@@ -59,9 +61,14 @@ class Member:
             **encode("filter", options.get("filter")),
             **encode("client_id", options.get("client_id")),
         }
-        self._query = {"max_events": options.get("max_events"), "raw": "true" if options.get("raw") else None}
+        max_events = options.get("max_events")
+        self._query = {
+            "max_events": default_max_events if max_events is None else max_events,
+            "raw": "true" if options.get("raw") else None,
+        }
         page_request(transport, _POLL_WAIT_SECONDS, cursor=None, **self._query)  # Rejects invalid options before the member joins.
         self._skips = SkipLog()
+        self._ahead: PollAhead[Page | None] = PollAhead(transport)
         self.id: int | None = None
         self._joining: asyncio.Task[None] | None = None
         self._heartbeats: asyncio.Task[None] | None = None
@@ -90,8 +97,7 @@ class Member:
             self._kept = None
             self._must_poll = False
             sent_at = _now()
-            request = page_request(self._transport, _POLL_WAIT_SECONDS, consumer_id=self.id, cursor=cursor, **self._query)
-            response = await Call(self._transport).send_with_retries(request)
+            response = await Call(self._transport).send_with_retries(self._poll_request(cursor))
             self._expires_at = max(self._expires_at, sent_at + self._session_timeout)
             announced = self._revoking
             self._assigned = _partitions(response, "assignment")
@@ -102,6 +108,33 @@ class Member:
                 page = parse_page(response)
                 self._skips.report(page)
                 return page
+
+    def poll_ahead(self, cursor: str) -> None:
+        """Starts to fetch the page after the latest one, unless that poll would release partitions."""
+
+        async def poll(call: Call) -> Page | None:
+            sent_at = _now()
+            response = await call.send(self._poll_request(cursor))
+            self._on_heartbeat(response, sent_at)
+            return parse_page(response) if _partitions(response, "assignment") == self._assigned else None
+
+        if self.may_handle() and not self._revoking:
+            self._ahead.start(poll)
+
+    async def take_page_ahead(self) -> Page | None:
+        """Waits for the page that is fetched ahead. Returns None if the caller must `poll` instead."""
+        if not self.may_handle():
+            self.invalidate()
+        page = await self._ahead.take()
+        if not page or not self.may_handle():
+            return None
+        self._skips.report(page)
+        return page
+
+    def invalidate(self) -> None:
+        """Lets no handler start before the next `poll`, and discards what was fetched ahead."""
+        self._must_poll = True
+        self._ahead.discard()
 
     async def report_failure(self, fields: dict[str, object]) -> None:
         """Makes one attempt to report an event that could not be handled."""
@@ -114,6 +147,7 @@ class Member:
     async def leave(self) -> None:
         """Leaves the group. The next poll joins as a new member."""
         self._is_leaving = True
+        self.invalidate()
         if self._heartbeats:
             self._heartbeats.cancel()
         try:
@@ -127,6 +161,9 @@ class Member:
         finally:
             self.id = self._joining = self._heartbeats = None
             self._is_leaving = False
+
+    def _poll_request(self, cursor: str | None) -> Request:
+        return page_request(self._transport, _POLL_WAIT_SECONDS, consumer_id=self.id, cursor=cursor, **self._query)
 
     async def _join(self) -> None:
         request = Request("POST", self._transport.path("consumer"), has("consumer_id"), self._subscription)
@@ -153,7 +190,7 @@ class Member:
         revoking = _partitions(response, "revoking")
         self._keep_only(_partitions(response, "assignment") | revoking if _now() < self._expires_at else frozenset())
         if revoking:
-            self._must_poll = True
+            self.invalidate()
         self._expires_at = max(self._expires_at, sent_at + self._session_timeout)
 
     def _keep_only(self, partitions: frozenset[int]) -> None:
@@ -162,4 +199,4 @@ class Member:
 
     def _check_assignment(self) -> None:
         if self._kept is not None and not self._assigned <= self._kept:
-            self._must_poll = True
+            self.invalidate()

@@ -29,7 +29,8 @@ def _call(handle: Callable[[Job], object], attempt: Attempt) -> BaseException | 
     owner = current_process()
     try:
         if attempt.begin():
-            run_handler(handle, Job(**_job_fields(attempt.lease)))
+            job = Job(**_job_fields(attempt.lease))
+            run_handler(handle, job, job.headers)
     except BaseException as error:
         if current_process() != owner:
             raise
@@ -122,7 +123,8 @@ async def work_async(
     async def call(attempt: Attempt) -> BaseException | None:
         try:
             if attempt.begin():
-                await await_handler(handle, AsyncJob(**_job_fields(attempt.lease)))
+                job = AsyncJob(**_job_fields(attempt.lease))
+                await await_handler(handle, job, job.headers)
         except BaseException as error:
             if current_process() != owner:
                 raise
