@@ -9,6 +9,7 @@ from ._job import AsyncJob, Job, Postpone, Rejected, RetryLater
 from ._jobs import JobDescription
 from ._producer import AsyncProducer, Producer
 from ._reader import Page
+from ._sends import SendManyError
 from ._trace import use_trace_context
 from ._transaction import TransactionReceipt
 
@@ -28,6 +29,7 @@ __all__ = [
     "Receipt",
     "Rejected",
     "RetryLater",
+    "SendManyError",
     "TransactionReceipt",
     "models",
     "use_trace_context",

@@ -10,7 +10,7 @@ from typing import Any, Literal, Self, TypeVar, Unpack
 
 from ._buffer import Limits
 from ._consumer import BatchConsumer, Consumer, GroupReader, Transformer
-from ._events import Event, Headers, NewEvent, Receipt
+from ._events import Event, Headers, NewEvent, Receipt, option_fields
 from ._handler import await_handler, in_own_context, in_own_task, require_callable, watch_cancellation
 from ._http import close_connections
 from ._job import AsyncJob
@@ -20,10 +20,10 @@ from ._loop import TURN_SECONDS, run_async
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import AsyncProducer
+from ._publishes import AwaitedEvent, publish
 from ._reader import ALL_KEYS, Page, TopicReader
 from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncSchedules, AsyncTopics, AsyncWebhooks, apply_manifest
 from ._runners import work_async
-from ._sender import PendingEvent, publish
 from ._stop_conditions import StopConditions
 from ._trace import Tracer
 from ._transaction import TransactionReceipt, prepare_transaction
@@ -81,19 +81,8 @@ class AsyncOttla:
         key_schema_id: int | None = None,
     ) -> Receipt:
         """See `Ottla.publish`."""
-        content = NewEvent(
-            topic,
-            value,
-            key=key,
-            headers=headers,
-            partition=partition,
-            delay=delay,
-            due_at=due_at,
-            schema_id=schema_id,
-            key_schema_id=key_schema_id,
-        )
-        event = PendingEvent(content, id, self._transport.trace_context())
-        return await run_async(publish(self._transport, topic, event))
+        options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
+        return await run_async(publish(self._transport, topic, AwaitedEvent(value, key, id, options)))
 
     async def transaction(self, events: Iterable[NewEvent], *, id: str | None = None) -> TransactionReceipt:
         """See `Ottla.transaction`."""

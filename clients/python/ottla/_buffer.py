@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._errors import OttlaError
-from ._events import NewEvent, Receipt
+from ._events import Receipt
 from ._lanes import Lane, Lanes
 from ._log import warn
 from ._loop import io_loop, until_stopped
@@ -43,17 +43,26 @@ class Limits:
 
 
 class BufferedEvent(PendingEvent):
-    def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str], future: Any) -> None:
-        super().__init__(event, id, trace)
-        #: A future of `concurrent.futures` or of `asyncio`. Only the producer knows which.
-        self.future = future
+    __slots__ = "assumed_partition", "is_reported", "is_withdrawn", "number", "on_admission", "outcome", "queued_at"
+
+    def __init__(self, fields: Mapping[str, object], key: object, json: bytes, outcome: Any) -> None:
+        PendingEvent.__init__(self, fields, key, json)
+        #: What gets the result, such as a future. Only the producer knows its type.
+        self.outcome = outcome
         #: Set if the `send` ends with an exception while it waits for space. The event is then dropped, unless it is in a lane.
         self.is_withdrawn = False
         #: The position among the producer's events, or -1 while the event is in the inbox.
         self.number = -1
+        self.assumed_partition: int | None = None
         self.queued_at = math.inf
         self.is_reported = False
         self.on_admission: asyncio.Event | None = None
+
+
+def _is_misrouted(event: BufferedEvent) -> bool:
+    """Returns whether the server has stored an event in another partition than its lane assumes."""
+    receipt = event.result
+    return isinstance(receipt, Receipt) and event.assumed_partition not in (None, receipt.partition) and not receipt.repeated
 
 
 @dataclass
@@ -103,16 +112,16 @@ class Buffer:
         self._failure = _FirstFailure()
         self._logged_kinds: set[str] = set()
 
-    def add(self, event: BufferedEvent) -> bool:
-        """Adds an event without blocking. Returns False if the caller should then `wait_for_space`. Thread-safe."""
+    def add(self, events: list[BufferedEvent], size_bytes: int) -> bool:
+        """Adds events with their total size, without blocking. Returns False if the caller should then `wait_for_space`. Thread-safe."""
         with self._lock:
             self._thread = self._thread or start_thread("ottla-producer", self._run_thread, daemon=False)
             buffered_bytes = self._added_bytes - self._completed_bytes
-            self._added_bytes += event.size_bytes
-            self._inbox.append(event)
+            self._added_bytes += size_bytes
+            self._inbox += events
         if not self._will_dispatch:
             self._wake_io_loop()
-        return self._fits(event, buffered_bytes)
+        return buffered_bytes + size_bytes <= self._limits.buffer_bytes or (not buffered_bytes and len(events) == 1)
 
     def is_in_callback(self) -> bool:
         """Returns whether the caller is the producer's thread, which must not wait for events. Thread-safe."""
@@ -153,9 +162,6 @@ class Buffer:
 
     def _event_count(self) -> int:
         return self._admitted_count + len(self._inbox)
-
-    def _fits(self, event: BufferedEvent, buffered_bytes: int) -> bool:
-        return not buffered_bytes or buffered_bytes + event.size_bytes <= self._limits.buffer_bytes
 
     def _wake_io_loop(self) -> None:
         self._will_dispatch = True
@@ -208,7 +214,7 @@ class Buffer:
             event = self._inbox[0]
             if event.is_withdrawn:
                 self._results.put(([event], lambda: None))
-            elif self._fits(event, self._bytes_in_lanes):
+            elif not self._bytes_in_lanes or self._bytes_in_lanes + event.size_bytes <= self._limits.buffer_bytes:
                 event.number = self._admitted_count
                 event.queued_at = now
                 self._bytes_in_lanes += event.size_bytes
@@ -281,10 +287,9 @@ class Buffer:
 
     async def _update_partition_count(self, batch: list[BufferedEvent]) -> None:
         """Fetches the count if a backlog needs it. A failure only limits the producer to one request in flight, until the count expires."""
-        receipts = [(event, event.result) for event in batch if isinstance(event.result, Receipt)]
-        if any(not receipt.repeated and self._lanes.is_misrouted(event, receipt.partition) for event, receipt in receipts):
+        if any(map(_is_misrouted, batch)):
             self._partition_count_expires_at = -math.inf
-        if not receipts or self._has_partition_count() or not self._lanes.has_backlog():
+        if self._has_partition_count() or not self._lanes.has_backlog() or not any(isinstance(event.result, Receipt) for event in batch):
             return
         count = 1
         with suppress(Exception):

@@ -13,7 +13,7 @@ from typing import Any, Literal, Self, TypeVar, Unpack
 from ._blocking import IncomingWebhooks, Jobs, Queues, Schedules, Topics, Webhooks
 from ._buffer import Limits
 from ._consumer import BatchConsumer, Consumer, GroupReader, Transformer
-from ._events import Event, Headers, NewEvent, Receipt
+from ._events import Event, Headers, NewEvent, Receipt, option_fields
 from ._handler import run_handler
 from ._http import close_connections
 from ._job import Job
@@ -22,10 +22,10 @@ from ._loop import TURN_SECONDS, run_blocking, until_stopped
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import Producer
+from ._publishes import AwaitedEvent, publish
 from ._reader import ALL_KEYS, Page, TopicReader
 from ._resources import apply_manifest
 from ._runners import work_blocking
-from ._sender import PendingEvent, publish
 from ._stop_conditions import StopConditions
 from ._trace import Tracer, use_trace_context
 from ._transaction import TransactionReceipt, prepare_transaction
@@ -104,6 +104,8 @@ class Ottla:
     ) -> Receipt:
         """Publishes one event, and blocks until it is committed.
 
+        Concurrent calls for a topic share requests. A call then waits up to 2 ms for others, and an invalid event still fails alone.
+
         Args:
             value: Bytes, None for a tombstone, or any value that `json.dumps` accepts. A `datetime`, `date`, `time`, `UUID` or
                 `Decimal` in it becomes a string.
@@ -118,19 +120,8 @@ class Ottla:
             OttlaError: On a non-retriable error, or at the client's timeout.
             ValueError: If an argument contains NaN or an infinity.
         """
-        content = NewEvent(
-            topic,
-            value,
-            key=key,
-            headers=headers,
-            partition=partition,
-            delay=delay,
-            due_at=due_at,
-            schema_id=schema_id,
-            key_schema_id=key_schema_id,
-        )
-        event = PendingEvent(content, id, self._transport.trace_context())
-        return run_blocking(publish(self._transport, topic, event))
+        options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
+        return run_blocking(publish(self._transport, topic, AwaitedEvent(value, key, id, options)))
 
     def transaction(self, events: Iterable[NewEvent], *, id: str | None = None) -> TransactionReceipt:
         """Publishes up to 4 MiB of events to topics of one cluster atomically.

@@ -106,16 +106,44 @@ def milliseconds(name: str, seconds: float) -> int:
     return round(seconds * 1000)
 
 
-def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]:
-    """Returns the fields of an event, except its topic. It gets the trace context, unless it has its own."""
-    fields = encode("key", event.key) | (encode("value", event.value) or {"value": None}) | encode("partition", event.partition)
-    fields |= encode("delay_ms", milliseconds("delay", event.delay) or None) | encode("due_at", iso_time(event.due_at))
-    fields |= encode("schema_id", event.schema_id) | encode("key_schema_id", event.key_schema_id)
-    headers = dict(event.headers or {})
-    if "traceparent" not in headers:
-        headers.update(trace)
-    if headers:
+def option_fields(
+    trace: Mapping[str, str],
+    headers: Headers | None,
+    partition: int | None,
+    delay: float,
+    due_at: datetime | None,
+    schema_id: int | None,
+    key_schema_id: int | None,
+) -> dict[str, object]:
+    """Returns the fields for the options of `Ottla.publish`. An event gets the trace context, unless it has its own."""
+    fields: dict[str, object] = {}
+    if partition is not None:
+        fields["partition"] = partition
+    if delay != 0 and (delay_ms := milliseconds("delay", delay)):
+        fields["delay_ms"] = delay_ms
+    if due_at is not None:
+        fields["due_at"] = iso_time(due_at)
+    if schema_id is not None:
+        fields["schema_id"] = schema_id
+    if key_schema_id is not None:
+        fields["key_schema_id"] = key_schema_id
+    if headers or trace:
+        headers = dict(headers or {})
+        if "traceparent" not in headers:
+            headers.update(trace)
         fields["header_list"] = [encode("name", name) | encode("value", content) for name, content in headers.items()]
+    return fields
+
+
+def event_fields(value: object, key: object, id: str | None, options: Mapping[str, object]) -> dict[str, object]:
+    """Returns the fields of an event, except its topic. `options` is a result of `option_fields`."""
+    fields = encode("value", value) if isinstance(value, bytes) else {"value": value}
+    if key is not None:
+        fields |= encode("key", key)
+    if id is not None:
+        fields["id"] = id
+    if options:
+        fields.update(options)
     return fields
 
 
@@ -163,3 +191,9 @@ def parse_event(fields: Any) -> Event:
         "cursor": get("cursor"),
     }
     return _create(Event, attributes)
+
+
+def create_receipt(cluster: str, topic: str, result: Any) -> Receipt:
+    """Returns the receipt for an event's entry in the response to a publish."""
+    partition, offset, repeated = result["partition"], result["offset"], result.get("repeated", False)
+    return _create(Receipt, {"cluster": cluster, "topic": topic, "partition": partition, "offset": offset, "repeated": repeated})

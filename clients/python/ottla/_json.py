@@ -1,7 +1,7 @@
 """Serialization of requests, and parsing of responses."""
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import date, time
 from decimal import Decimal
 from typing import Any
@@ -42,6 +42,17 @@ _ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan
 def to_json(value: object) -> bytes:
     """Raises `ValueError` for NaN and infinities, and `TypeError` for an unknown type."""
     return _ENCODER.encode(value).encode()
+
+
+def to_json_each(values: Sequence[object]) -> list[bytes]:
+    """Like `to_json` for each value, but with one call of the encoder, which costs as much as a small value."""
+    # No valid value contains an unpaired surrogate, so one can separate them.
+    separated: list[object] = ["\ud800"] * (2 * len(values) - 1)
+    separated[::2] = values
+    texts = _ENCODER.encode(separated)[1:-1].split(',"\ud800",')
+    if len(texts) != len(values):
+        return [to_json(value) for value in values]
+    return [text.encode() for text in texts]
 
 
 def with_fields(text: bytes, fields: Mapping[str, object]) -> bytes:

@@ -23,6 +23,8 @@ class Routed(Protocol):
     route: Route
     #: The partition of an event with the route "any", once it has been in a split lane. Later events may have overtaken it in the others.
     chosen_partition: int | None
+    #: The partition by which the event has got its lane. None while the lanes are not split.
+    assumed_partition: int | None
 
 
 _E = TypeVar("_E", bound=Routed)
@@ -67,13 +69,16 @@ class Lanes(Generic[_E]):
         self._assign_lane(event).waiting.append(event)
 
     def _assign_lane(self, event: _E) -> Lane[_E]:
-        if isinstance(event.route, str) and self._split_count > 1 and event.chosen_partition is None:
-            event.chosen_partition = event.number % self._split_count
-        return self._lanes[_partition_of(event, self._split_count) % _MAX_LANES if self._split_count > 1 else 0]
-
-    def is_misrouted(self, event: _E, partition: int) -> bool:
-        """Returns whether the server has stored an event in another partition than its lane assumes."""
-        return self._split_count > 1 and _partition_of(event, self._split_count) != partition
+        if self._split_count == 1:
+            event.assumed_partition = None
+            return self._lanes[0]
+        if isinstance(event.route, str):
+            if event.chosen_partition is None:
+                event.chosen_partition = event.number % self._split_count
+            event.assumed_partition = event.chosen_partition
+        else:
+            event.assumed_partition = _partition_of(event.route, self._split_count)
+        return self._lanes[event.assumed_partition % _MAX_LANES]
 
     def next(self, partition_count: int) -> Lane[_E] | None:
         """Returns the lane with the oldest event that may be sent now.
@@ -110,10 +115,7 @@ class Lanes(Generic[_E]):
         self.waiting_bytes -= size_bytes
 
 
-def _partition_of(event: Routed, partition_count: int) -> int:
-    route = event.route
-    if isinstance(route, str):
-        return -1 if event.chosen_partition is None else event.chosen_partition
+def _partition_of(route: int | bytes | None, partition_count: int) -> int:
     return (_murmur2(route) & 0x7FFFFFFF) % partition_count if isinstance(route, bytes) else route or 0
 
 

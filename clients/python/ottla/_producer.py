@@ -1,22 +1,24 @@
 """The batching producers of both clients."""
 
 import asyncio
-import itertools
+import weakref
 from collections import defaultdict
+from collections.abc import Iterable
 from concurrent.futures import Future
 from datetime import datetime
 from functools import partial
 from typing import Self
 
 from ._buffer import Buffer, BufferedEvent, Limits
-from ._events import Headers, NewEvent, Receipt
+from ._events import Headers, Receipt, option_fields
 from ._log import warn
 from ._loop import call_soon_if_open, run_async, run_blocking
 from ._process import ProcessLocal
+from ._sends import Completion, SendFuture, buffered_event, buffered_events, completions, withdraw
 from ._threads import is_in_atexit
 from ._transport import Transport
 
-_SENDS_PER_YIELD = 100
+_EVENTS_PER_YIELD = 100
 
 
 class Producer:
@@ -34,7 +36,7 @@ class Producer:
         """Stability: internal."""
         self._transport = transport
         self._topic = topic
-        self._buffer = ProcessLocal(partial(Buffer, transport, topic, limits, _complete_futures))
+        self._buffer = ProcessLocal(partial(Buffer, transport, topic, limits, lambda events: _complete_futures(completions(events))))
 
     def __enter__(self) -> Self:
         return self
@@ -56,29 +58,44 @@ class Producer:
         key_schema_id: int | None = None,
     ) -> Future[Receipt]:
         """Buffers an event, blocking while the buffer is full, except in a callback. See `Ottla.publish` for the arguments and errors."""
-        content = NewEvent(
-            self._topic,
-            value,
-            key=key,
-            headers=headers,
-            partition=partition,
-            delay=delay,
-            due_at=due_at,
-            schema_id=schema_id,
-            key_schema_id=key_schema_id,
-        )
-        future: Future[Receipt] = Future()
-        future.set_running_or_notify_cancel()  # A buffered event cannot be cancelled.
-        event = BufferedEvent(content, id, self._transport.trace_context(), future)
-        buffer = self._buffer.get()
-        if not buffer.add(event) and not buffer.is_in_callback():
-            try:
-                run_blocking(buffer.wait_for_space(event))
-            except BaseException:
-                event.is_withdrawn = True
-                raise
-        if is_in_atexit():
-            run_blocking(buffer.drain())
+        options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
+        future: Future[Receipt] = SendFuture()
+        event = buffered_event(value, key, id, options, weakref.ref(future))
+        self._add([event], event.size_bytes)
+        return future
+
+    def send_many(
+        self,
+        values: Iterable[object],
+        *,
+        ids: Iterable[str | None] | None = None,
+        keys: Iterable[object] | None = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        delay: float = 0,
+        due_at: datetime | None = None,
+        schema_id: int | None = None,
+        key_schema_id: int | None = None,
+    ) -> Future[list[Receipt]]:
+        """Like a `send` for each value, but faster, and with one future for their receipts. It is not atomic.
+
+        All values are serialized before any is buffered, so pass a long input in parts, such as 1,000 values. The future completes when
+        every event has its result. If any has failed, it raises a `SendManyError` with all results; the other events are still stored.
+
+        Stability: experimental.
+
+        Args:
+            ids: The id of each value, or None for one that has none.
+            keys: Likewise for the keys. The remaining arguments apply to every event, and `Ottla.publish` describes them.
+
+        Raises:
+            TypeError: If `values`, `ids` or `keys` is a single text or dictionary, or JSON has no type for a value. Nothing is sent.
+            ValueError: If their lengths differ, or an argument contains NaN or an infinity. Nothing is sent.
+        """
+        options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
+        future: Future[list[Receipt]] = SendFuture()
+        if events := buffered_events(values, keys, ids, options, future):
+            self._add(events, sum(event.size_bytes for event in events))
         return future
 
     def flush(self) -> None:
@@ -95,6 +112,17 @@ class Producer:
         """Like `flush`, but after `timeout` seconds, the events that remain fail with `no_response`. The producer stays usable."""
         run_blocking(self._buffer_to_wait_for().close(timeout))
 
+    def _add(self, events: list[BufferedEvent], size_bytes: int) -> None:
+        buffer = self._buffer.get()
+        if not buffer.add(events, size_bytes) and not buffer.is_in_callback():
+            try:
+                run_blocking(buffer.wait_for_space(events[-1]))
+            except BaseException:
+                withdraw(events)
+                raise
+        if is_in_atexit():
+            run_blocking(buffer.drain())
+
     def _buffer_to_wait_for(self) -> Buffer:
         buffer = self._buffer.get()
         if buffer.is_in_callback():
@@ -102,13 +130,13 @@ class Producer:
         return buffer
 
 
-def _complete_futures(events: list[BufferedEvent]) -> None:
-    for event in events:
+def _complete_futures(completed: list[Completion]) -> None:
+    for future, result in completed:
         try:
-            if isinstance(event.result, Exception):
-                event.future.set_exception(event.result)
-            elif event.result:
-                event.future.set_result(event.result)
+            if isinstance(result, Exception):
+                future.set_exception(result)
+            else:
+                future.set_result(result)
         except BaseException as error:  # A future itself logs only the `Exception`s of its callbacks.
             warn("The callback of a send failed", error=error)
 
@@ -123,7 +151,7 @@ class AsyncProducer:
         self._transport = transport
         self._topic = topic
         self._buffer = ProcessLocal(partial(Buffer, transport, topic, limits, _complete_on_event_loops))
-        self._send_numbers = itertools.count(1)
+        self._events_since_yield = 0
 
     async def __aenter__(self) -> Self:
         return self
@@ -145,31 +173,30 @@ class AsyncProducer:
         key_schema_id: int | None = None,
     ) -> asyncio.Future[Receipt]:
         """Buffers an event, waiting while the buffer is full. Returns a future for its receipt. See `Ottla.publish` for the arguments."""
-        content = NewEvent(
-            self._topic,
-            value,
-            key=key,
-            headers=headers,
-            partition=partition,
-            delay=delay,
-            due_at=due_at,
-            schema_id=schema_id,
-            key_schema_id=key_schema_id,
-        )
+        options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
         future: asyncio.Future[Receipt] = asyncio.get_running_loop().create_future()
-        event = BufferedEvent(content, id, self._transport.trace_context(), future)
-        buffer = self._buffer.get()
-        try:
-            if not buffer.add(event):
-                await run_async(buffer.wait_for_space(event))
-            elif next(self._send_numbers) % _SENDS_PER_YIELD == 0:
-                # A loop of sends must let the event loop complete their futures, or those would use ever more memory.
-                await asyncio.sleep(0)
-        except BaseException:
-            event.is_withdrawn = True
-            raise
-        if is_in_atexit():
-            await run_async(buffer.drain())
+        event = buffered_event(value, key, id, options, future)
+        await self._add([event], event.size_bytes)
+        return future
+
+    async def send_many(
+        self,
+        values: Iterable[object],
+        *,
+        ids: Iterable[str | None] | None = None,
+        keys: Iterable[object] | None = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        delay: float = 0,
+        due_at: datetime | None = None,
+        schema_id: int | None = None,
+        key_schema_id: int | None = None,
+    ) -> asyncio.Future[list[Receipt]]:
+        """See `Producer.send_many`. If it is cancelled while it waits for space, the first events may still be sent."""
+        options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
+        future: asyncio.Future[list[Receipt]] = asyncio.get_running_loop().create_future()
+        if events := buffered_events(values, keys, ids, options, future):
+            await self._add(events, sum(event.size_bytes for event in events))
         return future
 
     async def flush(self) -> None:
@@ -180,17 +207,33 @@ class AsyncProducer:
         """See `Producer.close`."""
         await run_async(self._buffer.get().close(timeout))
 
+    async def _add(self, events: list[BufferedEvent], size_bytes: int) -> None:
+        buffer = self._buffer.get()
+        self._events_since_yield += len(events)
+        try:
+            if not buffer.add(events, size_bytes):
+                await run_async(buffer.wait_for_space(events[-1]))
+            elif self._events_since_yield >= _EVENTS_PER_YIELD:
+                # A loop of sends must let the event loop complete their futures, or those would use ever more memory.
+                self._events_since_yield = 0
+                await asyncio.sleep(0)
+        except BaseException:
+            withdraw(events)
+            raise
+        if is_in_atexit():
+            await run_async(buffer.drain())
+
 
 def _complete_on_event_loops(events: list[BufferedEvent]) -> None:
-    events_by_loop = defaultdict(list)
-    for event in events:
-        events_by_loop[event.future.get_loop()].append(event)
-    for loop, its_events in events_by_loop.items():
-        call_soon_if_open(loop, partial(_complete_asyncio_futures, its_events))
+    completed_by_loop = defaultdict(list)
+    for completion in completions(events):
+        completed_by_loop[completion[0].get_loop()].append(completion)
+    for loop, completed in completed_by_loop.items():
+        call_soon_if_open(loop, partial(_complete_asyncio_futures, completed))
 
 
-def _complete_asyncio_futures(events: list[BufferedEvent]) -> None:
-    awaited = [event for event in events if event.result and not event.future.cancelled()]
+def _complete_asyncio_futures(completed: list[Completion]) -> None:
+    awaited = [(future, result) for future, result in completed if not future.cancelled()]
     _complete_futures(awaited)
-    for event in awaited:
-        event.future.exception()  # The producer has logged the failure, so asyncio need not log it for each event.
+    for future, _ in awaited:
+        future.exception()  # The producer has logged the failure, so asyncio need not log it for each event.

@@ -1,5 +1,6 @@
 """Publishing a batch, with retries."""
 
+import asyncio
 import math
 import time
 import uuid
@@ -7,8 +8,8 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ._errors import OttlaError, PartlyCommitted
-from ._events import NewEvent, Receipt, event_fields
-from ._json import to_json, to_text, with_fields
+from ._events import Receipt, create_receipt
+from ._json import to_text, with_fields
 from ._lanes import Route
 from ._sequence import open_sequence
 from ._transport import Call, Request, Transport, has
@@ -17,26 +18,31 @@ from ._transport import Call, Request, Transport, has
 class PendingEvent:
     """A serialized event that is buffered or in flight."""
 
-    def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str]) -> None:
-        self.json = to_json(event_fields(event, trace) | ({} if id is None else {"id": id}))
-        self.size_bytes = len(self.json)  # Excludes a generated id.
-        self.route = _route_of(event, id)
-        self.has_id = id is not None
+    __slots__ = "chosen_partition", "has_id", "has_timestamp", "is_cancelled", "json", "may_be_appended", "result", "route", "size_bytes"
+
+    def __init__(self, fields: Mapping[str, object], key: object, json: bytes) -> None:
+        """Takes a result of `event_fields`, the key in it before its encoding, and its JSON."""
+        self.json = json
+        self.size_bytes = len(json)  # Excludes a generated id.
+        self.route: Route = "any" if len(fields) == 1 else _route_of(fields, key)
+        self.has_id = "id" in fields
         self.has_timestamp = False
         self.chosen_partition: int | None = None
         self.may_be_appended = False
+        #: Set if the caller of a `publish` no longer waits.
+        self.is_cancelled = False
         self.result: Receipt | Exception | None = None
 
     def request_json(self) -> bytes:
-        return self.json if self.chosen_partition is None else with_fields(self.json, {"partition": self.chosen_partition})
+        return self.json if self.chosen_partition is None else b'{"partition":%d,%b' % (self.chosen_partition, self.json[1:])
 
 
-def _route_of(event: NewEvent, id: str | None) -> Route:
-    if isinstance(event.partition, int):
-        return event.partition
-    if event.key_schema_id is not None:
+def _route_of(fields: Mapping[str, object], key: object) -> Route:
+    if isinstance(partition := fields.get("partition"), int):
+        return partition
+    if "key_schema_id" in fields:
         return None
-    key = id if event.key is None else event.key
+    key = fields.get("id") if key is None else key
     if key is None:
         return "any"
     return key if isinstance(key, bytes) else to_text(key).encode()
@@ -52,23 +58,25 @@ def _is_at_id_limit(failed: Mapping[PendingEvent, OttlaError]) -> bool:
     return any(error.code == "too_many_ids" for error in failed.values())
 
 
-async def publish(transport: Transport, topic: str, event: PendingEvent) -> Receipt:
-    """See `Ottla.publish`. Runs on the I/O loop."""
-    await Sender(transport, topic, is_buffered=False).deliver([event], time.monotonic() + transport.timeout)
-    if isinstance(event.result, Exception):
-        raise event.result
-    assert event.result
-    return event.result
+def _can_drop_cancelled(failed: Mapping[PendingEvent, OttlaError], *, has_sequence: bool) -> bool:
+    """Returns whether a retry can leave out cancelled events. If a request with a sequence may be appended, the others need all of it."""
+    cancelled = [event.is_cancelled for event in failed]
+    must_repeat_request = has_sequence and any(event.may_be_appended for event in failed)
+    return all(cancelled) if must_repeat_request else any(cancelled)
 
 
 class Sender:
-    """Sends batches to one topic. Owned by the I/O loop."""
+    """Sends batches to one topic. Owned by the I/O loop.
 
-    def __init__(self, transport: Transport, topic: str, *, is_buffered: bool) -> None:
+    Buffered events are those of a producer, and keep their order. The others belong to independent calls of `publish`.
+    """
+
+    def __init__(self, transport: Transport, topic: str, *, is_buffered: bool, mixes_callers: bool = False) -> None:
         self._transport = transport
         self._is_buffered = is_buffered
         self._topic = topic
-        self._path = transport.path("events", topic=topic)
+        # The events of several callers must not get the trace headers that instrumentation adds to the request.
+        self._path = transport.path("events", topic=topic, trace="false" if mixes_callers else None)
         #: Half the size of the smallest batch that was rejected as too large.
         self.max_batch_bytes = math.inf
         # When the limit on ids last delayed a batch. The timeout of the events behind that batch starts no earlier.
@@ -83,10 +91,11 @@ class Sender:
         Args:
             on_retry: Is called before each wait, when some events may already have a result.
         """
+        batch = [event for event in batch if not event.is_cancelled]
         if not batch:
             return
         # The server recognizes a retry only for a limited time, so the deadline of an event that may be appended never moves.
-        if not any(event.may_be_appended for event in batch):
+        if self._is_buffered and not any(event.may_be_appended for event in batch):
             deadline = max(deadline, self._id_limit_at + self._transport.timeout)
         call = Call(self._transport, deadline - time.monotonic(), is_buffered=self._is_buffered)
         if any(event.has_id for event in batch):
@@ -103,7 +112,7 @@ class Sender:
             for event in events:
                 event.chosen_partition = None
             await self.deliver(events, call.deadline, on_retry)
-        elif rejection and rejection.status in (400, 413, 422) and len(events) > 1:
+        elif rejection and len(events) > 1 and (rejection.status in (400, 413, 422) or not self._is_buffered):
             if rejection.status == 413 and rejection.code != "record_too_large":
                 self.max_batch_bytes = min(self.max_batch_bytes, sum(event.size_bytes for event in events) / 2)
             # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
@@ -117,8 +126,16 @@ class Sender:
                 event.result.may_be_appended = event.may_be_appended
 
     async def _deliver_halves(self, batch: Sequence[PendingEvent], deadline: float, on_retry: Callable[[], object]) -> None:
-        await self.deliver(batch[: len(batch) // 2], deadline, on_retry)
-        await self.deliver(batch[len(batch) // 2 :], deadline, on_retry)
+        async def deliver_and_report(half: Sequence[PendingEvent]) -> None:
+            await self.deliver(half, deadline, on_retry)
+            on_retry()
+
+        halves = batch[: len(batch) // 2], batch[len(batch) // 2 :]
+        if self._is_buffered:
+            for half in halves:
+                await self.deliver(half, deadline, on_retry)
+        else:
+            await asyncio.gather(*map(deliver_and_report, halves))
 
     async def _post_with_ids(
         self, batch: Sequence[PendingEvent], call: Call, on_retry: Callable[[], object]
@@ -154,6 +171,9 @@ class Sender:
             on_retry()
             if not await call.back_off(error):
                 return failed
+            if _can_drop_cancelled(failed, has_sequence=bool(sequence)):
+                await self.deliver(list(failed), call.deadline, on_retry)
+                return {}
             if not sequence:
                 batch = list(failed)
 
@@ -165,7 +185,7 @@ class Sender:
 
         failed = {}
         try:
-            body = with_fields(b'{"events":[%b]}' % b",".join(event.request_json() for event in batch), sequence)
+            body = with_fields(b'{"events":[%b]}' % b",".join([event.request_json() for event in batch]), sequence)
             try:
                 response = await call.send(Request("POST", self._path, has_results, body))
             except PartlyCommitted as error:
@@ -176,8 +196,7 @@ class Sender:
                 if "error" in result:
                     failed[event] = OttlaError(**result["error"])
                 else:
-                    repeated = result.get("repeated", False)
-                    event.result = Receipt(response["cluster"], self._topic, result["partition"], result["offset"], repeated)
+                    event.result = create_receipt(response["cluster"], self._topic, result)
         except OttlaError as error:
             failed = {event: error for event in batch if not event.result}
         for event, failure in failed.items():

@@ -5,7 +5,7 @@ from collections.abc import Coroutine, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ._events import NewEvent, encode, event_fields
+from ._events import NewEvent, encode, event_fields, option_fields
 from ._json import to_json, with_fields
 from ._sequence import TRANSACTIONS, open_sequence
 from ._transport import Request, Transport, has
@@ -20,7 +20,12 @@ class TransactionReceipt:
 
 def serialize_events(events: Iterable[NewEvent], trace: Mapping[str, str] | None = None) -> list[bytes]:
     """Runs on the caller's thread, because the iterable and the values are the application's."""
-    return [to_json(encode("topic", event.topic) | event_fields(event, trace or {})) for event in events]
+    return [_serialize(event, trace or {}) for event in events]
+
+
+def _serialize(event: NewEvent, trace: Mapping[str, str]) -> bytes:
+    options = option_fields(trace, event.headers, event.partition, event.delay, event.due_at, event.schema_id, event.key_schema_id)
+    return to_json(encode("topic", event.topic) | event_fields(event.value, event.key, None, options))
 
 
 def prepare_transaction(transport: Transport, events: Iterable[NewEvent], id: str | None) -> Coroutine[Any, Any, TransactionReceipt]:
