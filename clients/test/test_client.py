@@ -19,6 +19,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
+from functools import partial
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from itertools import islice
@@ -422,8 +423,35 @@ class ClientTest(unittest.TestCase):
         self.fill(1200)
         for pattern in "^GET", "^GET.*cursor", "^POST /offset":
             self.drop_response(pattern)
-        self.assertEqual(self.consume_up_to(1199), list(range(1200)))
+        self.assertEqual(self.consume_up_to(1199, max_events=500), list(range(1200)))
         self.assertEqual(self.committed(), 1200)
+
+    def test_repeats_and_skips_no_event_of_a_backlog_while_members_join_and_leave(self):
+        self.direct.producer(self.topic).send_many(range(2000), keys=map(str, range(2000))).result()
+        seen, stops, second_has_events = [], [threading.Event(), threading.Event()], threading.Event()
+
+        def handle(member, events):
+            seen.extend(event.value for event in events)
+            if member == 1:
+                second_has_events.set()
+                stops[0].set()
+            second_has_events.wait(0.1)
+            if len(set(seen)) == 2000:
+                for stop in stops:
+                    stop.set()
+
+        def consume(member):
+            self.direct.consume_batches(self.topic, partial(handle, member), group=self.topic, max_events=5, stop=stops[member])
+
+        for stop in stops:
+            self.addCleanup(stop.set)
+        first = self.threads.submit(consume, 0)
+        while not seen and not first.done():
+            self.committed()
+        self.threads.submit(consume, 1).result(120)
+        first.result(120)
+
+        self.assertEqual([sorted(seen), self.committed()], [list(range(2000)), 2000])
 
     def test_commits_only_the_handled_events(self):
         self.fill(6)

@@ -270,6 +270,44 @@ class ProcessTest(unittest.TestCase):
         """
         self.assert_stores([0, 1, 2], code, GEVENT)
 
+    def test_commits_under_gevent_while_handlers_never_wait(self):
+        def respond(request):
+            page = {"cluster": "main", "events": [event(n) for n in range(1000)], "cursor": "c", "committed": True}
+            if request.path == "/offset":
+                (self.directory / "committed").touch()
+            return Reply(204) if request.method == "DELETE" else page | {"consumer_id": 1, "assignment": [{"partition": 0}], "revoking": []}
+
+        self.server.respond = respond
+        code = """
+            import time
+            from ottla import _consumer
+            _consumer._COMMIT_INTERVAL_SECONDS, stop = 0.01, threading.Event()
+
+            def handle(event):
+                ends_at = time.monotonic() + 0.02
+                while time.monotonic() < ends_at:
+                    if os.path.exists("committed"):
+                        return stop.set()
+
+            ottla.consume("t", handle, group="g", stop=stop)
+        """
+        self.assertEqual(self.run_program(code, GEVENT), "")
+        self.assertIn("offsets", self.server.requests_to("/offset")[0].body)
+
+    def test_continues_a_stream_in_a_child_and_exits_while_it_is_open(self):
+        def respond(request):
+            offset = int(request.path.partition("cursor=")[2].partition("&")[0] or 0)
+            return {"cluster": "main", "events": [event(offset)], "cursor": str(offset + 1)} if offset < 2 else NO_RESPONSE
+
+        self.server.respond = respond
+        code = """
+            stream = ottla.stream("t")
+            next(stream)
+            in_child(lambda: sys.exit(next(stream).offset != 1))
+            assert next(stream).offset == 1
+        """
+        self.assertEqual(self.run_program(code), "")
+
     def test_stores_the_events_of_an_application_that_gunicorn_preloads(self):
         application = """
             producer = ottla.producer("t", linger=0.2)

@@ -30,7 +30,7 @@ UNAUTHENTICATED = problem(401, "unauthenticated")
 
 
 def load_tests(loader, tests, pattern):
-    tests.addTests(loader.loadTestsFromNames(["test_reading"]))
+    tests.addTests(loader.loadTestsFromNames(["test_publishing", "test_reading"]))
     return tests
 
 
@@ -55,7 +55,13 @@ class RangeTest(StubTest):
             async for _ in ottla.stream("t"):
                 break
 
-        self.reply_with_pages(*({"events": [event(6, value=6)], "skipped": [{"from": n, "to": 6}]} for n in range(4)))
+        numbers = itertools.count()
+
+        def respond(request):
+            page = {"cluster": "main", "events": [event(6, value=6)], "cursor": "c"}
+            return NO_RESPONSE if "cursor=" in request.path else page | {"skipped": [{"from": next(numbers), "to": 6}]}
+
+        self.server.respond = respond
 
         self.ottla.read("t")
         next(self.ottla.stream("t"))

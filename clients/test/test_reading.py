@@ -1,15 +1,21 @@
 """Tests the consumers and streams of both Python clients against stub servers. test_quick.py loads this file."""
 
+import asyncio
+import contextvars
+import itertools
+import json
 import time
+from contextlib import suppress
 from unittest.mock import patch
+from urllib.parse import parse_qsl, urlsplit
 
-from ottla import NewEvent
+from ottla import AsyncOttla, Event, NewEvent
 from stub_case import StubTest
-from stub_server import TIMEOUT, Reply, event, problem
+from stub_server import NO_RESPONSE, TIMEOUT, Reply, event, problem
 
 
 class ConsumerTest(StubTest):
-    """The first page has two events of partition 0, and one of partition 1. The second poll stops the consumer."""
+    """The first page has two events of partition 0, and one of partition 1. The next page is empty. Any further poll stops the consumer."""
 
     FIRST_EVENT = "after-page", [{"topic": "t", "partition": 0, "offset": 1}]
 
@@ -31,6 +37,8 @@ class ConsumerTest(StubTest):
         if request.method == "DELETE":
             return Reply(204)
         if request.path.startswith("/events"):
+            if "cursor=after-page" in request.path:
+                return self.page([], [0, 1]) | {"cursor": "end"}
             return self.pages.pop(0) if self.pages else self.stop.set() or self.page([], [])
         return {"committed": True} if request.path in ("/offset", "/transaction") else self.heartbeat
 
@@ -47,6 +55,7 @@ class ConsumerTest(StubTest):
 
     def answer_heartbeats_with(self, reply):
         """Returns when the consumer has processed the reply, which it shows by sending another heartbeat."""
+        self.server.until(lambda: self.server.requests_to("cursor=after-page"))
         self.heartbeat = reply
         count = len(self.server.requests_to("heartbeat"))
         self.server.until(lambda: len(self.server.requests_to("heartbeat")) >= count + 2)
@@ -58,7 +67,7 @@ class ConsumerTest(StubTest):
 
     def assert_left_the_page(self, commits):
         self.assertEqual([self.handled, self.commits()], [["0-0"], commits])
-        self.assertNotIn("cursor", self.server.requests_to("/events")[1].path)
+        self.assertEqual(["cursor" in request.path for request in self.server.requests_to("/events")], [False, True, False])
 
     def test_does_not_handle_a_partition_that_a_heartbeat_lacks(self):
         self.consume(self.ottla.consume, lambda: self.answer_heartbeats_with(self.membership([1])))
@@ -91,9 +100,9 @@ class ConsumerTest(StubTest):
     def test_retries_leaving_until_the_member_is_gone(self):
         replies = [Reply(502), problem(404, "consumer_not_found")]
         self.server.respond = lambda request: replies.pop(0) if request.method == "DELETE" else self.respond(request)
-        with patch("ottla._consumer.STOP_SECONDS", TIMEOUT), patch("ottla._member.STOP_SECONDS", TIMEOUT):
-            with patch("ottla._member.warn") as warn:
-                self.ottla.consume("t", lambda event: None, group="g", stop=self.stop)
+        self.enterContext(patch("ottla._consumer.STOP_SECONDS", TIMEOUT))
+        with patch("ottla._member.STOP_SECONDS", TIMEOUT), patch("ottla._member.warn") as warn:
+            self.ottla.consume("t", lambda event: None, group="g", stop=self.stop)
         self.assertEqual([replies, warn.mock_calls], [[], []])
 
     def test_commits_while_a_later_handler_of_the_page_runs(self):
@@ -104,3 +113,323 @@ class ConsumerTest(StubTest):
         with patch("ottla._consumer._COMMIT_INTERVAL_SECONDS", 0.01):
             self.ottla.consume("t", handle, group="g", stop=self.stop)
         self.assertEqual(self.commits()[0], self.FIRST_EVENT)
+
+
+class Group:
+    """A group with one member, on a partition with pages of two events. A cursor is the next offset, after an epoch that a rewind ends."""
+
+    def __init__(self, server):
+        self.server = server
+        self.committed = self.epoch = 0
+        self.revoking = []
+        #: The offset at which each poll has started, and the committed offset at that time.
+        self.polls = []
+        #: Replaces the reply to a poll, unless it returns None.
+        self.on_poll = lambda offset: None
+        self.on_commit = lambda: None
+        server.respond = self.respond
+
+    def respond(self, request):
+        if request.method == "DELETE" or request.path.endswith("/failure"):
+            return Reply(204)
+        if request.path.startswith("/events"):
+            return self.poll(dict(parse_qsl(urlsplit(request.path).query)).get("cursor"))
+        return self.commit(request.body) if request.path in ("/offset", "/transaction") else self.membership()
+
+    def membership(self):
+        return {"consumer_id": 1, "assignment": [{"partition": 0}], "revoking": [{"partition": number} for number in self.revoking]}
+
+    def poll(self, cursor):
+        epoch, offset = map(int, cursor.split("-")) if cursor else (None, None)
+        offset = offset if epoch == self.epoch else self.committed
+        page = {"cluster": "main", "events": [event(n, value=self.epoch) for n in (offset, offset + 1)]}
+        page["cursor"] = f"{self.epoch}-{offset + 2}"
+        self.server.record(lambda: self.polls.append((offset, self.committed)))
+        return self.on_poll(offset) or page | self.membership()
+
+    def commit(self, body):
+        if reply := self.on_commit():
+            return reply
+        epoch, offset = map(int, body["cursor"].split("-"))
+        if epoch != self.epoch:
+            return problem(409, "not_assigned")
+        offset = body["offsets"][0]["offset"] if "offsets" in body else offset
+        self.server.record(lambda: setattr(self, "committed", max(self.committed, offset)))
+        return {"committed": True}
+
+    def await_polls(self, count):
+        self.server.until(lambda: len(self.polls) >= count)
+
+
+class FetchAheadTest(StubTest):
+    """Runs with the blocking client. `AsyncFetchAheadTest` repeats it."""
+
+    def setUp(self):
+        super().setUp()
+        self.enterContext(patch("ottla._consumer._COMMIT_INTERVAL_SECONDS", TIMEOUT))
+        self.group = Group(self.server)
+        self.handled = []
+
+    def run_reader(self, method, handle, **options):
+        getattr(self.ottla, method)("t", handle, group="g", stop=self.stop, **options)
+
+    def consume(self, last, steps=None, method="consume"):
+        """Stops after the offset `last`. Each of the `steps` runs once, in the handler of its offset."""
+        steps = dict(steps or {})
+
+        def handle(event):
+            steps.pop(event.offset, lambda: None)()
+            self.handled.append(event.offset)
+            if event.offset == last:
+                self.stop.set()
+            return []
+
+        self.run_reader(method, handle)
+
+    def fail_after_polls(self, count):
+        self.group.await_polls(count)
+        raise ZeroDivisionError
+
+    def failure_reports(self):
+        return [request.body["offset"] for request in self.server.requests_to("/failure")]
+
+    def test_fetches_one_page_ahead_and_commits_nothing_unfinished_so_that_a_crash_skips_nothing(self):
+        def check():
+            self.server.until(lambda: self.group.committed >= 3 and len(self.group.polls) >= 3)
+            self.assertEqual([self.group.committed, [offset for offset, _ in self.group.polls]], [3, [0, 2, 4]])
+
+        with patch("ottla._consumer._COMMIT_INTERVAL_SECONDS", 0.01):
+            self.consume(6, {3: check})
+
+        self.assertEqual([self.handled, self.group.committed], [[*range(7)], 7])
+
+    def test_limits_a_page_by_bytes_unless_it_has_a_maximum_or_is_transformed(self):
+        for method, options, expected in ("consume", {}, 100_000), ("consume", {"max_events": 7}, 7), ("transform", {}, 500):
+            self.stop.clear()
+            self.run_reader(method, lambda event: self.stop.set() or [], **options)
+            self.assertTrue(self.server.requests_to(f"max_events={expected}&"), method)
+
+    def test_leaves_a_failed_event_and_the_page_ahead_uncommitted(self):
+        self.assertRaises(ZeroDivisionError, self.consume, 9, {3: lambda: self.fail_after_polls(3)})
+        self.assertEqual([self.handled, self.group.committed, self.failure_reports()], [[0, 1, 2], 3, [3]])
+
+    def test_commits_before_the_poll_that_releases_a_partition(self):
+        def announce_once(offset):
+            self.group.revoking = [1] if len(self.group.polls) == 3 else []
+
+        self.group.on_poll = announce_once
+        self.consume(7)
+
+        self.assertEqual(self.handled, [*range(8)])
+        offset, committed = self.group.polls[3]
+        self.assertEqual(offset, committed)
+
+    def test_does_not_poll_ahead_while_a_revocation_is_pending(self):
+        self.group.revoking = [1]
+        self.consume(5)
+        self.assertEqual(self.group.polls, [(0, 0), (0, 0), (2, 2), (4, 4)])
+
+    def test_finishes_and_commits_its_page_before_it_repeats_a_failed_poll(self):
+        # After a lost response, the repeated poll may release partitions. A seek supersedes a poll.
+        for reply in Reply(502), problem(409, "poll_superseded", retriable=True), problem(404, "topic_not_found"):
+            with self.subTest(reply):
+                self.setUp()
+                self.group.on_poll = lambda offset, reply=reply: reply if len(self.group.polls) == 2 else None
+                self.consume(3, {0: lambda: self.group.await_polls(2)})
+                self.assertEqual([self.handled, self.group.polls[2]], [[0, 1, 2, 3], (2, 2)])
+
+    def test_commits_its_page_before_a_permanent_error_of_the_next_poll_ends_it(self):
+        self.group.on_poll = lambda offset: problem(403, "forbidden") if offset else None
+        with self.assert_fails(code="forbidden"):
+            self.consume(9, {0: lambda: self.group.await_polls(2)})
+        self.assertEqual([self.handled, self.group.committed], [[0, 1], 2])
+
+    def test_discards_the_page_ahead_after_a_rewind(self):
+        def rewind():
+            self.group.await_polls(2)
+            self.group.epoch = 1
+
+        # The second commit is sent after the rejection of the first.
+        self.consume(5, {1: rewind, 2: lambda: self.server.until(lambda: len(self.server.requests_to("/offset")) >= 2)})
+
+        self.assertIn(self.handled[:-6], ([0, 1], [0, 1, 2]))
+        self.assertEqual([self.handled[-6:], self.group.committed], [[*range(6)], 6])
+
+    def test_does_not_let_a_poll_ahead_revive_an_expired_session(self):
+        clock = self.enterContext(patch("ottla._member._now", side_effect=time.monotonic))
+
+        def expire(offset):
+            clock.side_effect = lambda: time.monotonic() + (60 if offset or len(self.group.polls) > 1 else 0)
+
+        self.group.on_poll = expire
+        self.consume(3, {0: lambda: self.group.await_polls(2)})
+
+        offset, committed = self.group.polls[2]
+        self.assertEqual([self.handled, offset], [[0, 1, 2, 3], committed])
+
+    def test_stops_and_commits_while_the_poll_ahead_waits(self):
+        self.group.on_poll = lambda offset: NO_RESPONSE if offset else None
+        self.consume(1, {0: lambda: self.group.await_polls(2)})
+
+        self.assertEqual(self.group.committed, 2)
+        self.server.until(lambda: self.server.requests_to("/events")[1].is_aborted)
+
+    def test_handles_further_pages_during_a_commit_and_then_commits_them_together(self):
+        self.group.on_commit = lambda: self.stop.wait(TIMEOUT) and None
+        with patch("ottla._commits._OVERDUE_SECONDS", TIMEOUT):
+            self.consume(8)
+
+        commits = [(request.body["cursor"], "offsets" in request.body) for request in self.server.requests_to("/offset")]
+        self.assertEqual(commits, [("0-2", False), ("0-8", False), ("0-10", True)])
+
+    def test_starts_no_page_while_a_commit_is_overdue(self):
+        with patch("ottla._commits._OVERDUE_SECONDS", -1):
+            self.consume(6, {6: lambda: self.assertGreaterEqual(self.group.committed, 4)})
+
+    def test_ends_at_a_permanent_commit_error_without_waiting_for_its_poll(self):
+        self.group.on_commit = lambda: problem(403, "forbidden")
+        self.group.on_poll = lambda offset: NO_RESPONSE if offset else None
+        with self.assert_fails(code="forbidden"):
+            self.consume(9)
+
+    def test_raises_the_exception_of_a_handler_although_the_last_commit_fails(self):
+        self.group.on_commit = lambda: problem(403, "forbidden")
+        self.assertRaises(ZeroDivisionError, self.consume, 9, {1: lambda: 1 / 0})
+
+    def test_discards_the_page_ahead_after_a_failed_transaction(self):
+        replies = [problem(409, "not_assigned")]
+        self.group.on_commit = lambda: replies.pop() if replies else None
+        self.consume(3, {0: lambda: self.group.await_polls(2)}, method="transform")
+        self.assertEqual([self.handled, self.group.committed], [[0, 1, 0, 1, 2, 3], 4])
+
+    def test_commits_nothing_of_a_failed_batch_and_blames_none_of_its_events(self):
+        def handle(events):
+            self.handled.append([each.offset for each in events])
+            events.clear()
+            if len(self.handled) == 2:
+                self.fail_after_polls(3)
+
+        self.assertRaises(ZeroDivisionError, self.run_reader, "consume_batches", handle)
+        self.assertEqual([self.handled, self.group.committed, self.failure_reports()], [[[0, 1], [2, 3]], 2, []])
+
+    def test_passes_no_empty_batch_and_reports_the_only_event_of_a_failed_one(self):
+        pages = [{"events": [], "cursor": "0-5"}, {"events": [event(5)], "cursor": "0-6"}]
+        self.group.on_poll = lambda offset: {"cluster": "main"} | pages.pop(0) | self.group.membership() if pages else None
+
+        self.assertRaises(ZeroDivisionError, self.run_reader, "consume_batches", lambda events: 1 / 0)
+        self.assertEqual([self.group.committed, self.failure_reports()], [5, [5]])
+
+
+class AsyncFetchAheadTest(FetchAheadTest):
+    def run_reader(self, method, handle, **options):
+        async def handle_async(work):
+            return handle(work)
+
+        asyncio.run(getattr(AsyncOttla(self.server.url), method)("t", handle_async, group="g", stop=self.stop, **options))
+
+
+class AsyncHandlerTest(StubTest):
+    def setUp(self):
+        super().setUp()
+        self.group = Group(self.server)
+
+    def consume(self, handle):
+        return AsyncOttla(self.server.url).consume("t", handle, group="g", stop=self.stop)
+
+    def test_hides_the_context_variables_and_cancellations_of_a_handler_from_the_next(self):
+        variable, seen = contextvars.ContextVar("variable", default=None), []
+
+        async def handle(event):
+            before = variable.get(), asyncio.current_task().cancelling()
+            variable.set(event.offset)
+            if event.offset == 2:
+                asyncio.current_task().cancel()
+            with suppress(asyncio.CancelledError):
+                await asyncio.sleep(0)
+            seen.append((*before, variable.get()))
+            if event.offset == 3:
+                self.stop.set()
+
+        asyncio.run(self.consume(handle))
+        self.assertEqual([seen, self.group.committed], [[(None, 0, n) for n in range(4)], 4])
+
+    def test_does_not_commit_an_event_whose_handler_has_caught_the_cancellation(self):
+        async def main():
+            async def handle(event):
+                if event.offset == 3:
+                    call.cancel()
+                    with suppress(asyncio.CancelledError):
+                        await asyncio.Future()
+
+            call = asyncio.create_task(self.consume(handle))
+            await asyncio.wait([call])
+            return call.cancelled()
+
+        self.assertEqual([asyncio.run(main()), self.group.committed], [True, 3])
+
+    def test_lets_other_tasks_run_within_a_page_whose_handlers_never_wait(self):
+        steps = []
+
+        async def handle(event):
+            steps.append(event.offset)
+            asyncio.get_running_loop().call_soon(self.stop.set)
+
+        with patch("ottla._consumer.TURN_SECONDS", -1):
+            asyncio.run(self.consume(handle))
+        self.assertEqual(steps, [0])
+
+
+class StreamTest(StubTest):
+    def setUp(self):
+        super().setUp()
+        self.group = Group(self.server)
+
+    def test_fetches_one_page_ahead_and_aborts_that_poll_when_it_is_closed(self):
+        async def read_async():
+            async for _ in AsyncOttla(self.server.url).stream("t"):
+                return await asyncio.to_thread(self.group.await_polls, 2)
+
+        def read():
+            for _ in self.ottla.stream("t"):
+                return self.group.await_polls(2)
+
+        self.group.on_poll = lambda offset: NO_RESPONSE if offset else None
+        for run in read, lambda: asyncio.run(read_async()):
+            self.server.requests.clear()
+            self.group.polls.clear()
+            run()
+            self.server.until(lambda: self.server.requests[1].is_aborted)
+            self.assertEqual(len(self.server.requests), 2)
+
+    def test_yields_every_event_before_a_failure_and_skips_none_after_an_outage(self):
+        replies, offsets = {2: Reply(502)}, []
+        self.group.on_poll = lambda offset: problem(403, "forbidden") if offset == 6 else replies.pop(offset, None)
+
+        with self.assert_fails(code="forbidden"):
+            offsets.extend(each.offset for each in self.ottla.stream("t"))
+        self.assertEqual(offsets, [*range(6)])
+
+
+class RawValueTest(StubTest):
+    VALUES = "0.10000000000000000000001", "9" * 5000, '{"a":1,"value":2,"headers":{},"schema_id":7,"headers":{}}', '"\\",\\"value\\":"'
+    LAYOUTS = (
+        '"key":",\\"value\\":","value": %s ,"headers":{"headers":"{","value":"","schema_id":""}',
+        '"key":null,"value":%s,"schema_id":7,"headers":{"a":"","schema_id":"7"}',
+        '"key":{"a":1,"value":2},"key_schema_id":7,"value":%s,"headers":{}',
+        '"key_base64":"/w==","value":%s,"header_list":[{"name":"a","value":"b"}]',
+        '"key":null,"value":%s,"future_field":1,"headers":{}',
+    )
+
+    def test_finds_the_text_of_each_value_whatever_surrounds_it(self):
+        # The last value contains the separator of events.
+        for values, separator in itertools.product([self.VALUES, (*self.VALUES, '[{},{"topic":"t"}]')], [",", ",\n"]):
+            cases = [*itertools.product(self.LAYOUTS, values)]
+            events = [f'{{"topic":"t","partition":0,"offset":0,"timestamp":0,{layout % value},"uid":"u"}}' for layout, value in cases]
+            self.server.reply_with(Reply(200, f'{{"cluster":"events","events":[{separator.join(events)}],"cursor":"c"}}'))
+
+            self.assertEqual([each.raw_value for each in self.ottla.read("t").events], [value for _, value in cases])
+
+    def test_returns_events_that_equal_constructed_ones(self):
+        self.server.reply_with(Reply(200, json.dumps({"cluster": "main", "events": [event(0, value=2**70)], "cursor": "c"})))
+        [read] = self.ottla.read("t").events
+        self.assertEqual(vars(read), vars(Event("t", 0, 0, 0, None, None, 2**70, {}, "0-0", raw_value=str(2**70))))

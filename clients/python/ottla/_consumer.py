@@ -147,7 +147,8 @@ class GroupReader(ABC, Generic[_W]):
             await self._commits.flush()
             page = await self._member.poll(self._cursor)
         self._begin_page(page)
-        self._member.poll_ahead(page.cursor)
+        if not self._is_stopped():
+            self._member.poll_ahead(page.cursor)
 
     def _begin_page(self, page: Page) -> None:
         self._page, self._handled_count = page, 0
