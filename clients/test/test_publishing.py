@@ -51,6 +51,7 @@ class SendManyTest(StubTest):
     def test_stores_the_other_events_if_one_is_invalid_and_tells_which(self):
         self.server.respond = reject_bad
         error = self.ottla.producer("t").send_many([1, "bad", 3]).exception(TIMEOUT)
+        self.log.until("schema_violation")
 
         self.assertIsInstance(error, SendManyError)
         self.assertEqual([error.code, error.may_be_appended, self.server.values], ["schema_violation", True, [1, 3]])
