@@ -11,12 +11,13 @@ import selectors
 import threading
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, TypeVar, TypeVarTuple
 
 from ._process import ProcessLocal, current_process
 from ._threads import hidden_event_loop, run_on_new_thread, start_thread
 
 _R = TypeVar("_R")
+_Ts = TypeVarTuple("_Ts")
 
 #: How long the remaining requests of a worker or consumer may take after a stop, once its handlers have returned.
 STOP_SECONDS = 8
@@ -70,7 +71,7 @@ class _IoLoop(asyncio.SelectorEventLoop):
         task.add_done_callback(self._tasks.discard)
         return task
 
-    def run_in_executor(self, executor: Any, func: Callable[..., _R], *args: Any) -> asyncio.Future[_R]:
+    def run_in_executor(self, executor: Any, func: Callable[[*_Ts], _R], *args: *_Ts) -> asyncio.Future[_R]:
         """Resolves host names. The default executor would refuse that while buffered events are sent at exit, and could delay an exit."""
         return asyncio.wrap_future(run_on_new_thread("ottla-resolver", lambda: func(*args)), loop=self)
 

@@ -22,7 +22,7 @@ def shared_ottla_server() -> Iterator[TemporaryServer]:
         yield server
 
 
-@pytest.hookimpl(hookwrapper=True)  # type: ignore[misc]  # pluggy 1.0 has no type hints
+@pytest.hookimpl(hookwrapper=True)  # type: ignore[untyped-decorator]  # pluggy 1.0 has no type hints
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     """Adds the log of each server among the fixtures of a failed test to its report."""
     outcome = yield
