@@ -265,10 +265,15 @@ class ProcessTest(unittest.TestCase):
     def test_shows_greenlets_no_running_event_loop(self):
         code = """
             import gevent
-            gevent.joinall([gevent.spawn(ottla.publish, "t", n) for n in range(3)], raise_error=True)
-            assert asyncio._get_running_loop() is None  # Django checks this before each query.
+
+            def publish(value):
+                ottla.publish("t", value)
+                assert asyncio._get_running_loop() is None  # Django checks this before each query.
+
+            gevent.joinall([gevent.spawn(publish, n) for n in range(20)], raise_error=True)
+            assert asyncio._get_running_loop() is None
         """
-        self.assert_stores([0, 1, 2], code, GEVENT)
+        self.assert_stores(range(20), code, GEVENT)
 
     def test_commits_under_gevent_while_handlers_never_wait(self):
         def respond(request):

@@ -18,7 +18,7 @@ from ._lanes import Lane, Lanes
 from ._log import warn
 from ._loop import io_loop, until_stopped
 from ._sender import PendingEvent, Sender
-from ._threads import start_thread
+from ._threads import hand_over, start_thread
 from ._transport import Request, Transport, has
 
 _PARTITION_COUNT_MAX_AGE_SECONDS = 60
@@ -213,7 +213,7 @@ class Buffer:
         for _ in range(len(self._inbox)):
             event = self._inbox[0]
             if event.is_withdrawn:
-                self._results.put(([event], lambda: None))
+                hand_over(self._results, ([event], lambda: None))
             elif not self._bytes_in_lanes or self._bytes_in_lanes + event.size_bytes <= self._limits.buffer_bytes:
                 event.number = self._admitted_count
                 event.queued_at = now
@@ -271,7 +271,7 @@ class Buffer:
                 self._log_failure(event.result)
         completed = asyncio.Event()
         if events:
-            self._results.put((events, completed.set))
+            hand_over(self._results, (events, completed.set))
         else:
             completed.set()
         return completed

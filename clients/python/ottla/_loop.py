@@ -11,10 +11,11 @@ import selectors
 import threading
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
+from functools import partial
 from typing import Any, Generic, TypeVar, TypeVarTuple
 
 from ._process import ProcessLocal, current_process
-from ._threads import hidden_event_loop, run_on_new_thread, start_thread
+from ._threads import hand_over, hidden_event_loop, run_on_new_thread, start_thread
 
 _R = TypeVar("_R")
 _Ts = TypeVarTuple("_Ts")
@@ -116,7 +117,7 @@ def run_blocking(coroutine: Coroutine[Any, Any, _R]) -> _R:
         raise RuntimeError("A blocking call on Ottla's I/O thread, as from a finalizer or a log handler, would wait for itself.")
     # Unlike a future, this queue has no lock that the thread could hold while a signal handler makes another call.
     ended: queue.SimpleQueue[asyncio.Task[_R]] = queue.SimpleQueue()
-    call = IoTask(coroutine, ended.put)
+    call = IoTask(coroutine, partial(hand_over, ended))
     try:
         call.start()
         task = ended.get()

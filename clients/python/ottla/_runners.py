@@ -17,7 +17,7 @@ from ._lease import Lease, QueueClient
 from ._loop import IoTask, call_soon_if_open, run_async
 from ._process import current_process
 from ._stop_conditions import StopConditions
-from ._threads import start_thread
+from ._threads import hand_over, start_thread
 from ._worker import Attempt, Worker
 
 
@@ -60,12 +60,12 @@ class _HandlerThreads:
             attempts = queue.SimpleQueue()
             start_thread("ottla-handler", partial(self._run, attempts))
             self._all.append(attempts)
-        attempts.put(attempt)
+        hand_over(attempts, attempt)
 
     def close(self) -> None:
         """Ends each thread after its handler. Does not block."""
         for attempts in self._all:
-            attempts.put(None)
+            hand_over(attempts, None)
 
     def _run(self, attempts: "queue.SimpleQueue[Attempt | None]") -> None:
         while attempt := attempts.get():
@@ -82,7 +82,7 @@ def work_blocking(
     inbox: queue.SimpleQueue[Attempt | asyncio.Task[None]] = queue.SimpleQueue()
     threads = _HandlerThreads(handle)
     if conditions.loops == 1:
-        worker = Worker(client, inbox.put, conditions, raw, is_stopped, has_fixed_thread=True)
+        worker = Worker(client, partial(hand_over, inbox), conditions, raw, is_stopped, has_fixed_thread=True)
     else:
         worker = Worker(client, threads.start, conditions, raw, is_stopped)
     ended: list[asyncio.Task[None]] = []
@@ -90,7 +90,7 @@ def work_blocking(
     def on_done(task: asyncio.Task[None]) -> None:
         threads.close()
         ended.append(task)
-        inbox.put(task)
+        hand_over(inbox, task)
 
     owner = current_process()
     IoTask(worker.run(), on_done).start()

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextvars
+import queue
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
@@ -23,6 +24,12 @@ def hidden_event_loop() -> Iterator[None]:
         yield
     finally:
         asyncio._set_running_loop(loop)
+
+
+def hand_over(inbox: "queue.SimpleQueue[_R]", item: _R) -> None:
+    """Puts an item into another thread's queue. Under gevent, that lets other greenlets run, although it does not block."""
+    with hidden_event_loop():
+        inbox.put(item)
 
 
 def is_in_atexit() -> bool:
