@@ -76,6 +76,10 @@ class Proxy(BaseHTTPRequestHandler):
     number `refused_request`, counted from 1, gets the error `too_many_producers`.
     """
 
+    def handle(self):
+        with suppress(ConnectionError):  # A consumer aborts the poll that it has sent ahead.
+            super().handle()
+
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         request = f"{self.command} {self.path} {body.decode()}"
@@ -428,14 +432,15 @@ class ClientTest(unittest.TestCase):
 
     def test_repeats_and_skips_no_event_of_a_backlog_while_members_join_and_leave(self):
         self.direct.producer(self.topic).send_many(range(2000), keys=map(str, range(2000))).result()
-        seen, stops, second_has_events = [], [threading.Event(), threading.Event()], threading.Event()
+        seen, stops = [], [threading.Event(), threading.Event()]
+        has_events = [threading.Event(), threading.Event()]
 
         def handle(member, events):
             seen.extend(event.value for event in events)
+            has_events[member].set()
             if member == 1:
-                second_has_events.set()
                 stops[0].set()
-            second_has_events.wait(0.1)
+            has_events[1].wait(0.5)  # Leaves a backlog for the second member.
             if len(set(seen)) == 2000:
                 for stop in stops:
                     stop.set()
@@ -446,8 +451,7 @@ class ClientTest(unittest.TestCase):
         for stop in stops:
             self.addCleanup(stop.set)
         first = self.threads.submit(consume, 0)
-        while not seen and not first.done():
-            self.committed()
+        self.assertTrue(has_events[0].wait(120))
         self.threads.submit(consume, 1).result(120)
         first.result(120)
 
