@@ -381,6 +381,13 @@ class ClientTest(unittest.TestCase):
         self.assertFalse(five_in_flight.broken)
         self.assertEqual(self.stored(partitions=7), sorted(range(4000), key=lambda n: futures[n].result().partition))
 
+    def test_stores_many_values_once_and_in_order_at_the_positions_of_their_receipts(self):
+        self.drop_response(r'"value":15000\b')
+        receipts = self.ottla.producer(self.topic, batch_bytes=20_000).send_many(range(20_000)).result(120)
+
+        self.assertEqual(self.stored(), sorted(range(20_000), key=lambda n: receipts[n].partition))
+        self.assertEqual(self.stored(), sorted(range(20_000), key=lambda n: (receipts[n].partition, receipts[n].offset)))
+
     def test_sends_a_batch_after_its_linger_when_it_is_full_or_at_a_flush(self):
         self.ottla.producer(self.topic, linger=0.1).send(0).result(60)
         with self.ottla.producer(self.topic, linger=3600, batch_bytes=34) as producer:

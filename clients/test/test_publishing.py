@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+import json
 import math
 import threading
 from unittest.mock import patch
@@ -25,7 +26,7 @@ def receipts_by_value(request):
 
 class SendManyTest(StubTest):
     def test_sends_the_same_events_as_a_send_for_each(self):
-        values, keys, ids = [{"a": ["ü", 2**70]}, None, "x"], ["k", b"\xff", None], ["a", "b", "c"]
+        values, keys, ids = [{"a": ["ü", "\0", 2**70]}, None, "x"], ["k", b"\xff", None], ["a", "b", "c"]
         options = {"headers": {"h": b"\xfe"}, "partition": 1, "delay": 2, "schema_id": 3, "key_schema_id": 4}
         with patch("time.time_ns", return_value=0), self.ottla.producer("t", linger=3600) as producer:
             for value, key, event_id in zip(values, keys, ids, strict=True):
@@ -57,11 +58,38 @@ class SendManyTest(StubTest):
         self.assertEqual([error.code, error.may_be_appended, self.server.values], ["schema_violation", True, [1, 3]])
         self.assertEqual([getattr(result, "code", None) for result in error.results], [None, "schema_violation", None])
 
+    def test_repeats_a_partly_committed_request_unchanged_and_keeps_the_first_receipts(self):
+        failed = {"error": {"code": "no_leader", "retriable": True, "may_be_appended": False}}
+        partly = failed["error"] | {"committed": False, "cluster": "main", "events": [{"partition": 0, "offset": 7}, failed]}
+        self.server.reply_with(Reply(503, json.dumps(partly)))
+
+        receipts = self.ottla.producer("t").send_many(["a\n{", "b"]).result(TIMEOUT)
+
+        first, retry = self.server.requests
+        self.assertEqual([[each.offset for each in receipts], retry.body, self.server.values], [[7, 0], first.body, ["a\n{", "b"]])
+
+    def test_gives_each_event_its_own_id_if_the_server_has_no_space_for_a_sequence(self):
+        self.server.reply_with(problem(429, "too_many_producers", retriable=True), problem(429, "too_many_ids", retriable=True))
+        self.ottla.producer("t").send_many(range(4)).result(TIMEOUT)
+
+        self.assertEqual(len({each["id"] for each in self.server.requests[1].body["events"]}), 4)
+        self.assertEqual(self.server.values, [0, 1, 2, 3])
+
+    def test_fails_each_event_at_the_timeout_of_a_close(self):
+        self.server.respond = lambda request: NO_RESPONSE
+        producer = self.ottla.producer("t")
+        future = producer.send_many(range(3))
+
+        with self.assert_fails(code="no_response"):
+            producer.close(timeout=0)
+        self.log.until("no_response")
+        self.assertEqual([result.code for result in future.exception(0).results], ["no_response"] * 3)
+
     def test_sends_nothing_if_an_argument_is_malformed(self):
         with self.ottla.producer("t") as producer:
             for values, options in ("text", {}), ({"a": 1}, {}), ([1, 2], {"keys": "ab"}), ([1, {2}], {}):
                 self.assertRaises(TypeError, producer.send_many, values, **options)
-            for values, options in ([1, math.nan], {}), ([1, [2, "\ud800", 3]], {}), ([1, "\ud800"], {}), ([1, 2], {"ids": ["a"]}):
+            for values, options in ([1, math.nan], {}), ([1, ["\ud800"]], {}), ([1, 2], {"ids": ["a"]}):
                 self.assertRaises(ValueError, producer.send_many, values, **options)
         self.assertEqual(self.server.requests, [])
 

@@ -17,7 +17,8 @@ from ._events import Receipt
 from ._lanes import Lane, Lanes
 from ._log import warn
 from ._loop import io_loop, until_stopped
-from ._sender import PendingEvent, Sender
+from ._pending import PendingEvent, expand
+from ._sender import Sender
 from ._threads import hand_over, start_thread
 from ._transport import Request, Transport, has
 
@@ -252,6 +253,7 @@ class Buffer:
             await until_stopped(self._sender.deliver(batch, deadline, lambda: self._report(batch)), is_closed)
         except Exception as unexpected:
             error = unexpected
+        batch = expand(batch)
         for event in batch:
             event.result = event.result or error
         await self._report(batch).wait()
@@ -264,7 +266,7 @@ class Buffer:
 
     def _report(self, batch: list[BufferedEvent]) -> asyncio.Event:
         """Passes the new results of a batch to the producer's thread. Returns an event that is set when their futures are complete."""
-        events = [event for event in batch if event.result and not event.is_reported]
+        events = [event for event in expand(batch) if event.result and not event.is_reported]
         for event in events:
             event.is_reported = True
             if isinstance(event.result, Exception):
@@ -289,7 +291,7 @@ class Buffer:
         """Fetches the count if a backlog needs it. A failure only limits the producer to one request in flight, until the count expires."""
         if any(map(_is_misrouted, batch)):
             self._partition_count_expires_at = -math.inf
-        if self._has_partition_count() or not self._lanes.has_backlog() or not any(isinstance(event.result, Receipt) for event in batch):
+        if self._has_partition_count() or not self._lanes.has_backlog() or all(isinstance(event.result, Exception) for event in batch):
             return
         count = 1
         with suppress(Exception):

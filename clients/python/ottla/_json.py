@@ -37,6 +37,7 @@ def _to_json_string(value: object) -> str:
 
 
 _ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_json_string)
+_SEPARATOR = "\0"
 
 
 def to_json(value: object) -> bytes:
@@ -46,13 +47,12 @@ def to_json(value: object) -> bytes:
 
 def to_json_each(values: Sequence[object]) -> list[bytes]:
     """Like `to_json` for each value, but with one call of the encoder, which costs as much as a small value."""
-    # No valid value contains an unpaired surrogate, so one can separate them.
-    separated: list[object] = ["\ud800"] * (2 * len(values) - 1)
+    separated: list[object] = [_SEPARATOR] * (2 * len(values) - 1)
     separated[::2] = values
-    texts = _ENCODER.encode(separated)[1:-1].split(',"\ud800",')
+    texts = to_json(separated)[1:-1].split(b",%b," % to_json(_SEPARATOR))
     if len(texts) != len(values):
-        return [to_json(value) for value in values]
-    return [text.encode() for text in texts]
+        return [to_json(value) for value in values]  # A value contains the separator.
+    return texts
 
 
 def with_fields(text: bytes, fields: Mapping[str, object]) -> bytes:

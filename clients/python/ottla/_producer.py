@@ -35,7 +35,7 @@ class Producer:
     def __init__(self, transport: Transport, topic: str, limits: Limits) -> None:
         """Stability: internal."""
         self._transport = transport
-        self._topic = topic
+        self._limits = limits
         self._buffer = ProcessLocal(partial(Buffer, transport, topic, limits, lambda events: _complete_futures(completions(events))))
 
     def __enter__(self) -> Self:
@@ -94,7 +94,7 @@ class Producer:
         """
         options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
         future: Future[list[Receipt]] = SendFuture()
-        if events := buffered_events(values, keys, ids, options, future):
+        if events := buffered_events(values, keys, ids, options, self._limits, future):
             self._add(events, sum(event.size_bytes for event in events))
         return future
 
@@ -149,7 +149,7 @@ class AsyncProducer:
 
     def __init__(self, transport: Transport, topic: str, limits: Limits) -> None:
         self._transport = transport
-        self._topic = topic
+        self._limits = limits
         self._buffer = ProcessLocal(partial(Buffer, transport, topic, limits, _complete_on_event_loops))
         self._events_since_yield = 0
 
@@ -195,7 +195,7 @@ class AsyncProducer:
         """See `Producer.send_many`. If it is cancelled while it waits for space, the first events may still be sent."""
         options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
         future: asyncio.Future[list[Receipt]] = asyncio.get_running_loop().create_future()
-        if events := buffered_events(values, keys, ids, options, future):
+        if events := buffered_events(values, keys, ids, options, self._limits, future):
             await self._add(events, sum(event.size_bytes for event in events))
         return future
 

@@ -9,8 +9,9 @@ from functools import partial
 from ._events import Receipt, event_fields
 from ._json import to_json
 from ._loop import io_loop
+from ._pending import PendingEvent
 from ._process import ProcessLocal
-from ._sender import PendingEvent, Sender
+from ._sender import Sender
 from ._transport import Transport
 
 # How long a call waits for the requests in flight. It is bounded, so that one that is stuck delays no other.
@@ -58,7 +59,7 @@ class _Batch:
                 continue
             if isinstance(result, Receipt):
                 event.future.set_result(result)
-            else:
+            elif isinstance(result, BaseException):
                 event.future.set_exception(result)
 
 

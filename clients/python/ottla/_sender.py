@@ -1,6 +1,7 @@
 """Publishing a batch, with retries."""
 
 import asyncio
+import itertools
 import math
 import time
 import uuid
@@ -8,44 +9,11 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ._errors import OttlaError, PartlyCommitted
-from ._events import Receipt, create_receipt
-from ._json import to_text, with_fields
-from ._lanes import Route
+from ._events import create_receipt
+from ._json import with_fields
+from ._pending import PendingEvent, expand, split
 from ._sequence import open_sequence
 from ._transport import Call, Request, Transport, has
-
-
-class PendingEvent:
-    """A serialized event that is buffered or in flight."""
-
-    __slots__ = "chosen_partition", "has_id", "has_timestamp", "is_cancelled", "json", "may_be_appended", "result", "route", "size_bytes"
-
-    def __init__(self, fields: Mapping[str, object], key: object, json: bytes) -> None:
-        """Takes a result of `event_fields`, the key in it before its encoding, and its JSON."""
-        self.json = json
-        self.size_bytes = len(json)  # Excludes a generated id.
-        self.route: Route = "any" if len(fields) == 1 else _route_of(fields, key)
-        self.has_id = "id" in fields
-        self.has_timestamp = False
-        self.chosen_partition: int | None = None
-        self.may_be_appended = False
-        #: Set if the caller of a `publish` no longer waits.
-        self.is_cancelled = False
-        self.result: Receipt | Exception | None = None
-
-    def request_json(self) -> bytes:
-        return self.json if self.chosen_partition is None else b'{"partition":%d,%b' % (self.chosen_partition, self.json[1:])
-
-
-def _route_of(fields: Mapping[str, object], key: object) -> Route:
-    if isinstance(partition := fields.get("partition"), int):
-        return partition
-    if "key_schema_id" in fields:
-        return None
-    key = fields.get("id") if key is None else key
-    if key is None:
-        return "any"
-    return key if isinstance(key, bytes) else to_text(key).encode()
 
 
 def _is_sequence_refused(failed: Mapping[PendingEvent, OttlaError]) -> bool:
@@ -117,7 +85,7 @@ class Sender:
                 self.max_batch_bytes = min(self.max_batch_bytes, sum(event.size_bytes for event in events) / 2)
             # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
             await self._deliver_halves(events, call.deadline, on_retry)
-        elif len(batch) > 1 and _is_at_id_limit(failed):
+        elif len(expand(batch)) > 1 and _is_at_id_limit(failed):
             # A large batch may never fit, so only a single event waits.
             await self._deliver_halves(events, call.deadline, on_retry)
         else:
@@ -142,6 +110,7 @@ class Sender:
     ) -> dict[PendingEvent, OttlaError]:
         """By its unchanged timestamp, the server tells a retry from a publish that replaces a cancelled job."""
         timestamp_ms = time.time_ns() // 1_000_000
+        batch = split(batch)
         for event in batch:
             if not event.has_timestamp:
                 event.json = with_fields(event.json, {"timestamp": timestamp_ms})
@@ -155,7 +124,7 @@ class Sender:
         self, batch: Sequence[PendingEvent], sequence: Mapping[str, object], call: Call, on_retry: Callable[[], object]
     ) -> dict[PendingEvent, OttlaError]:
         """Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has the failed events."""
-        can_split = len(batch) > 1
+        can_split = len(batch) > 1 or batch[0].count > 1
         failed: dict[PendingEvent, OttlaError] = {}
         while True:
             was_at_id_limit = _is_at_id_limit(failed)
@@ -179,26 +148,37 @@ class Sender:
 
     async def _post(self, batch: Sequence[PendingEvent], sequence: Mapping[str, object], call: Call) -> dict[PendingEvent, OttlaError]:
         """Makes one attempt to send a batch. Gives the committed events their receipts, and returns the other ones in order."""
+        batch = expand(batch)
+        count = sum(event.count for event in batch)
 
         def has_results(response: Any) -> bool:
-            return has("cluster")(response) and len(response.get("events", ())) == len(batch)
+            return has("cluster")(response) and len(response.get("events", ())) == count
 
-        failed = {}
         try:
             body = with_fields(b'{"events":[%b]}' % b",".join([event.request_json() for event in batch]), sequence)
             try:
                 response = await call.send(Request("POST", self._path, has_results, body))
             except PartlyCommitted as error:
-                response = error.response
-            for event, result in zip(batch, response["events"], strict=True):
-                if event.result:
-                    continue
-                if "error" in result:
-                    failed[event] = OttlaError(**result["error"])
-                else:
-                    event.result = create_receipt(response["cluster"], self._topic, result)
+                batch, response = split(batch), error.response
+            failed = self._take_results(batch, response)
         except OttlaError as error:
-            failed = {event: error for event in batch if not event.result}
+            failed = {event: error for event in split(batch) if not event.result}
         for event, failure in failed.items():
             event.may_be_appended = event.may_be_appended or (failure.may_be_appended and failure.status != 413)
+        return failed
+
+    def _take_results(self, batch: Sequence[PendingEvent], response: Any) -> dict[PendingEvent, OttlaError]:
+        failed = {}
+        cluster, topic, results = response["cluster"], self._topic, iter(response["events"])
+        for event in batch:
+            if event.count > 1:
+                event.result = [create_receipt(cluster, topic, result) for result in itertools.islice(results, event.count)]
+                continue
+            result = next(results)
+            if event.result:
+                continue
+            if "error" in result:
+                failed[event] = OttlaError(**result["error"])
+            else:
+                event.result = create_receipt(cluster, topic, result)
         return failed

@@ -5,10 +5,14 @@ from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future
 from typing import Any
 
-from ._buffer import BufferedEvent
+from ._buffer import BufferedEvent, Limits
 from ._errors import OttlaError
 from ._events import Receipt, event_fields
 from ._json import to_json, to_json_each
+from ._pending import expand
+
+# Small enough to spread the events of a call over the partitions.
+_RUN_BYTES = 16 << 10
 
 #: A future of `concurrent.futures` or of `asyncio`, with its result or its exception.
 Completion = tuple[Any, Receipt | list[Receipt] | Exception]
@@ -53,7 +57,9 @@ class _Many:
         self.incomplete_count = count
 
     def finish(self) -> list[Receipt] | Exception:
-        results: list[Any] = [event.result for event in self.events]
+        results: list[Any] = []
+        for event in expand(self.events):
+            results += event.result if isinstance(event.result, list) else [event.result] * event.count
         self.events = []  # They refer to this object, so they would otherwise wait for the garbage collector.
         errors = [result for result in results if isinstance(result, Exception)]
         if not errors:
@@ -75,7 +81,12 @@ def buffered_event(value: object, key: object, id: str | None, options: Mapping[
 
 
 def buffered_events(
-    values: Iterable[object], keys: Iterable[object] | None, ids: Iterable[str | None] | None, options: Mapping[str, object], future: Any
+    values: Iterable[object],
+    keys: Iterable[object] | None,
+    ids: Iterable[str | None] | None,
+    options: Mapping[str, object],
+    limits: Limits,
+    future: Any,
 ) -> list[BufferedEvent]:
     """Serializes the events of a `send_many`. If there are none, it completes the future."""
     value_list = _as_list("values", values)
@@ -83,11 +94,19 @@ def buffered_events(
     id_list = [None] * len(value_list) if ids is None else _as_list("ids", ids)
     if not len(value_list) == len(key_list) == len(id_list):
         raise ValueError(f"keys and ids must have one item for each of the {len(value_list)} values.")
-    fields = [event_fields(value, key, id, options) for value, key, id in zip(value_list, key_list, id_list, strict=True)]
-    many = _Many(future, len(fields))
-    many.events = [BufferedEvent(each, key, json, many) for each, key, json in zip(fields, key_list, to_json_each(fields), strict=True)]
-    if not many.events:
+    if not value_list:
         future.set_result([])
+        return []
+    fields = [event_fields(value, key, id, options) for value, key, id in zip(value_list, key_list, id_list, strict=True)]
+    texts = to_json_each(fields)
+    run_bytes = int(min(_RUN_BYTES, limits.batch_bytes, limits.buffer_bytes)) if keys is None and ids is None else 0
+    run_length = max(1, run_bytes // max(map(len, texts)))
+    many = _Many(future, len(texts))
+    for index in range(0, len(texts), run_length):
+        event = BufferedEvent(fields[index], key_list[index], texts[index], many)
+        if run_length > 1:
+            event.extend(texts[index + 1 : index + run_length])
+        many.events.append(event)
     return many.events
 
 
@@ -106,7 +125,7 @@ def completions(events: list[BufferedEvent]) -> list[Completion]:
         if not event.result:
             continue
         if isinstance(outcome, _Many):
-            outcome.incomplete_count -= 1
+            outcome.incomplete_count -= event.count
             if not outcome.incomplete_count:
                 completed.append((outcome.future, outcome.finish()))
         elif future := outcome() if isinstance(outcome, weakref.ref) else outcome:
