@@ -148,7 +148,7 @@ class GroupReader(ABC, Generic[_W]):
             page = await self._member.poll(self._cursor)
         self._begin_page(page)
         if not self._is_stopped():
-            self._member.poll_ahead(page.cursor)
+            self._member.poll_ahead(page)
 
     def _begin_page(self, page: Page) -> None:
         self._page, self._handled_count = page, 0

@@ -109,17 +109,17 @@ class Member:
                 self._skips.report(page)
                 return page
 
-    def poll_ahead(self, cursor: str) -> None:
+    def poll_ahead(self, page: Page) -> None:
         """Starts to fetch the page after the latest one, unless that poll would release partitions."""
 
         async def poll(call: Call) -> Page | None:
             sent_at = _now()
-            response = await call.send(self._poll_request(cursor))
+            response = await call.send(self._poll_request(page.cursor))
             self._on_heartbeat(response, sent_at)
             return parse_page(response) if _partitions(response, "assignment") == self._assigned else None
 
         if self.may_handle() and not self._revoking:
-            self._ahead.start(poll)
+            self._ahead.start(poll, len(page.events))
 
     async def take_page_ahead(self) -> Page | None:
         """Waits for the page that is fetched ahead. Returns None if the caller must `poll` instead."""

@@ -10,6 +10,10 @@ from ._transport import Call, Transport
 
 _T = TypeVar("_T")
 
+# A reader with smaller pages is following the end of its topic. Its handlers get a head start, because sending the poll would delay them.
+_BACKLOG_EVENTS = 16
+_HEAD_START_SECONDS = 0.002
+
 
 class PollAhead(Generic[_T]):
     """Holds at most one poll, or its result. Owned by the I/O loop, except that any thread may call `discard_soon`.
@@ -21,11 +25,19 @@ class PollAhead(Generic[_T]):
         self._transport = transport
         self._task: asyncio.Task[_T | OttlaError] | None = None
         self._call = Call(transport)
+        self._is_due = asyncio.Event()
 
-    def start(self, poll: Callable[[Call], Awaitable[_T]]) -> None:
+    def start(self, poll: Callable[[Call], Awaitable[_T]], current_count: int) -> None:
+        """Takes the number of events in the current page."""
         call = self._call = Call(self._transport)
+        is_due = self._is_due = asyncio.Event()
+        if current_count >= _BACKLOG_EVENTS:
+            is_due.set()
+        else:
+            io_loop().call_later(_HEAD_START_SECONDS, is_due.set)
 
         async def attempt() -> _T | OttlaError:
+            await is_due.wait()
             try:
                 return await poll(call)
             except OttlaError as error:
@@ -35,6 +47,7 @@ class PollAhead(Generic[_T]):
 
     async def take(self) -> _T | None:
         """Waits for the poll. Returns None if there is none, or if it fails or is discarded."""
+        self._is_due.set()
         if self._task:
             await asyncio.wait([self._task])
         task, self._task = self._task, None

@@ -104,9 +104,11 @@ class _Combiner:
         sender = Sender(transport, topic, is_buffered=False, mixes_callers=len(batch.events) > 1)
         # The deadlines of the later calls end within the linger time of the first.
         await sender.deliver(batch.events, batch.events[0].deadline, batch.report)
+        batch.report()
 
     def _on_sent(self, batch: _Batch, task: asyncio.Task[None]) -> None:
-        batch.report(None if task.cancelled() else task.exception())
+        if not task.cancelled() and task.exception():
+            batch.report(task.exception())
         self._in_flight_count -= 1
         if not self._in_flight_count:
             self._start_batch()

@@ -124,7 +124,7 @@ class TopicReader:
         else:
             self._has_ended = self._is_bounded and not page.scan_limit_reached
         if not self._has_ended:
-            ahead.start(partial(self._poll_once, page.cursor))
+            ahead.start(partial(self._poll_once, page.cursor), len(page.events))
         return page
 
     def close(self) -> None:
