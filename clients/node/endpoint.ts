@@ -1,7 +1,7 @@
 import { OttlaError, PartlyCommitted, type Problem } from './errors.js';
 import { addRawValues, parseEnvelope } from './event-json.js';
 import { type Reply, senderFor } from './http.js';
-import { fromJson } from './json.js';
+import { fromJson } from './exact-json.js';
 import { proxyFor } from './proxy.js';
 import { VERSION } from './version.js';
 

@@ -1,6 +1,6 @@
 // The events of a response. `JSON.parse` rounds long numbers, and exposes the source text only of primitive values, so this module finds
 // the text of an event where it is needed.
-import { fromJson, fromJsonExactly, hasUnsafeNumber } from './json.js';
+import { closingQuote, fromJson } from './exact-json.js';
 
 const EVENTS_START = '"events":[';
 const EVENTS_END = '],"cursor":"';
@@ -34,8 +34,8 @@ export function parseEnvelope(text: string): { events: []; eventsText: string } 
 /** Parses an array of events like `fromJson`, and gives each the property `rawValue`. */
 export function parseEvents<E extends object>(arrayText: string): E[] {
   const textAt = elementsOf(() => arrayText);
-  const events: E[] = JSON.parse(arrayText);
-  return events.map((event, index) => addRawValue(hasUnsafeNumber(event) ? fromJsonExactly(textAt(index)) : event, textAt, index));
+  const events: E[] = fromJson(arrayText);
+  return events.map((event, index) => addRawValue(event, textAt, index));
 }
 
 /** Gives each event of a parsed response the property `rawValue`. */
@@ -82,10 +82,4 @@ function split(text: string): string[] {
     }
   }
   return parts;
-}
-
-function closingQuote(text: string, openingQuote: number): number {
-  let at = openingQuote + 1;
-  while (text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
-  return at;
 }

@@ -4,40 +4,8 @@ const OPAQUE_TYPES = new Set(['Map', 'Set', 'Promise', 'Blob', 'Error'].map((nam
 /** Ends the search of a circular value, which `JSON.stringify` then rejects. */
 const MAX_PLAIN_DEPTH = 32;
 
-/** Access to the source text of JSON, which TypeScript's `es2025` library does not declare. */
-const SOURCE_JSON = JSON as unknown as {
-  parse(text: string, reviver: (name: string, value: unknown, context: { source: string }) => unknown): unknown;
-  rawJSON(text: string): object;
-};
-
-/**
- * Parses JSON. An integer beyond ±(2^53 - 1) becomes a `bigint`, unless it is written with a fraction or an exponent.
- *
- * @throws SyntaxError if the text is not JSON
- */
-export function fromJson(text: string): ReturnType<JSON['parse']> {
-  const parsed: unknown = JSON.parse(text);
-  return hasUnsafeNumber(parsed) ? fromJsonExactly(text) : parsed;
-}
-
-/** Like `fromJson`, but several times slower, so it is only for text with a number that `JSON.parse` may have rounded. */
-export function fromJsonExactly(text: string): ReturnType<JSON['parse']> {
-  return SOURCE_JSON.parse(text, (_, value, { source }) => (isUnsafeNumber(value) && /^-?\d+$/.test(source) ? BigInt(source) : value));
-}
-
-function isUnsafeNumber(value: unknown): boolean {
-  return typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
-}
-
-/** Returns whether a parsed value contains a number beyond ±(2^53 - 1). */
-export function hasUnsafeNumber(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return isUnsafeNumber(value);
-  if (Array.isArray(value)) return value.some(hasUnsafeNumber);
-  for (const name in value) {
-    if (hasUnsafeNumber((value as Record<string, unknown>)[name])) return true;
-  }
-  return false;
-}
+/** `JSON.rawJSON`, which TypeScript's `es2025` library does not declare. */
+const SOURCE_JSON = JSON as unknown as { rawJSON(text: string): object };
 
 /**
  * Encodes a value as JSON, and a `bigint` as a number with all its digits.

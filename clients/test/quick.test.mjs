@@ -624,6 +624,21 @@ describe('large integers', () => {
     }
   });
 
+  it('integers are read as with a reviver, at any position', async (t) => {
+    const tokens = [
+      '9007199254740991', '9007199254740992', '-9007199254740993', '1'.repeat(400), '1e-0000000000000000002', '1E+0000000000000000002',
+      '12345678901234567890e1', '-0.12345678901234567890', '"12345678901234567890"', '"\\":12345678901234567890,"', '"\\\\"',
+      '{"__proto__":12345678901234567890,"12345678901234567890":[ 12345678901234567891\n]}',
+    ];
+    const pairs = tokens.flatMap((first) => tokens.map((second) => `${first},${second}`));
+    const text = `[${pairs.flatMap((pair) => range(16).map((spaces) => `[${' '.repeat(spaces)}${pair}]`))}]`;
+    const { ottla } = await startStub(t, () => reply(`{"events":[{"uid":"a","value":${text}}],"cursor":"c"}`));
+    const isUnsafe = (value, source) => Math.abs(value) > Number.MAX_SAFE_INTEGER && /^-?\d+$/.test(source);
+    const expected = JSON.parse(text, (_, value, { source }) => (source && isUnsafe(value, source) ? BigInt(source) : value));
+
+    assert.deepEqual((await ottla.read('t')).events[0].value, expected);
+  });
+
   it('a BigInt is written as a number', async (t) => {
     const { ottla, requests } = await startStub(t, () => problem(400, 'invalid_request', false));
     const calls = [
