@@ -15,9 +15,7 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.maintenance.MaintenanceTasks;
-import io.ottla.cluster.maintenance.ScrubFile;
 import io.ottla.cluster.maintenance.ScrubThrottler;
-import io.ottla.cluster.maintenance.index.KeyIndexer;
 import io.ottla.cluster.runtime.broker.Broker;
 import io.ottla.cluster.runtime.broker.BrokerLifecycle;
 import io.ottla.cluster.runtime.broker.BrokerRestarter;
@@ -216,17 +214,7 @@ public final class Cluster implements ServingCluster {
     return new MaintenanceTasks(
         this,
         clock.clock(),
-        new MaintenanceTasks.MaintenanceConfig(
-            settings.retentionInterval(),
-            settings.compactionInterval(),
-            settings.tombstoneRetention(),
-            settings.replication(),
-            scrubThrottler,
-            new ScrubFile(context.disk(), clock.directory().resolve("scrub")),
-            new KeyIndexer.Location(
-                context.disk(), clock.directory().resolve("key-index"), context.reserve()),
-            () -> !spaceMonitor().brokersWithExcess().isEmpty(),
-            ClusterTiering.archive(this, context)),
+        context.maintenanceConfig(this, scrubThrottler),
         this::updateMetadata,
         context.idleTracker(),
         () ->

@@ -4,6 +4,10 @@ import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.maintenance.MaintenanceTasks;
+import io.ottla.cluster.maintenance.ScrubFile;
+import io.ottla.cluster.maintenance.ScrubThrottler;
+import io.ottla.cluster.maintenance.index.KeyIndexer;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.concurrent.IdleTracker;
@@ -40,4 +44,19 @@ public record ClusterContext(
     IntSupplier featureLevel,
     NameReservations nameReservations,
     SafeMode safeMode,
-    BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}
+    BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {
+
+  MaintenanceTasks.MaintenanceConfig maintenanceConfig(
+      Cluster cluster, ScrubThrottler scrubThrottler) {
+    return new MaintenanceTasks.MaintenanceConfig(
+        settings.retentionInterval(),
+        settings.compactionInterval(),
+        settings.tombstoneRetention(),
+        settings.replication(),
+        scrubThrottler,
+        new ScrubFile(disk, clock.directory().resolve("scrub")),
+        new KeyIndexer.Location(disk, clock.directory().resolve("key-index"), reserve),
+        () -> !cluster.spaceMonitor().brokersWithExcess().isEmpty(),
+        ClusterTiering.archive(cluster, this));
+  }
+}
