@@ -83,7 +83,8 @@ final class BinaryEvents {
   }
 
   private static String readText(ByteBuffer page, int lengthBytes) {
-    return new String(page.array(), skip(page, lengthBytes), lengthBytes, UTF_8);
+    return new String(
+        page.array(), page.arrayOffset() + skip(page, lengthBytes), lengthBytes, UTF_8);
   }
 
   private static byte @Nullable [] readBytes(ByteBuffer page) {
@@ -91,7 +92,7 @@ final class BinaryEvents {
     if (lengthBytes == ABSENT) {
       return null;
     }
-    int from = skip(page, lengthBytes);
+    int from = page.arrayOffset() + skip(page, lengthBytes);
     return Arrays.copyOfRange(page.array(), from, from + lengthBytes);
   }
 
