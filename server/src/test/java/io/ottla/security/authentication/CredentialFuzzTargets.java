@@ -249,7 +249,8 @@ public final class CredentialFuzzTargets {
                   new IncomingWebhook.SignatureFormat("x-signature", IncomingWebhook.Encoding.HEX)),
               secrets,
               300_000,
-              IncomingWebhook.Mapping.defaultFor(method));
+              IncomingWebhook.Mapping.defaultFor(method),
+              /* isBodyHashChosen= */ false);
       isAccepted |= SignatureVerifier.check(webhook, request, NOW_SECONDS * 1000).isEmpty();
     }
     return isAccepted;

@@ -62,7 +62,8 @@ public record IncomingWebhookUpdate(
             signatureHeader.map(header -> new SignatureFormat(header, Encoding.HEX)),
             Secrets.of(secret.get()),
             DEFAULT_TOLERANCE_MS,
-            Mapping.defaultFor(verification.get()));
+            Mapping.defaultFor(verification.get()),
+            /* isBodyHashChosen= */ false);
     return applyTo(defaults, nowMs);
   }
 
@@ -91,6 +92,7 @@ public record IncomingWebhookUpdate(
       throw invalid("secret", violation.get());
     }
     Secrets secrets = rotate(webhook.secrets(), nowMs);
+    Mapping newMapping = mapping.apply(webhook.mapping());
     return new IncomingWebhook(
         webhook.id(),
         webhook.name(),
@@ -99,7 +101,8 @@ public record IncomingWebhookUpdate(
         webhook.signature().map(this::applyTo),
         secrets,
         toleranceMs.orElse(webhook.toleranceMs()),
-        mapping.apply(webhook.mapping()));
+        newMapping,
+        IncomingWebhook.isFormerDefault(method, newMapping));
   }
 
   private SignatureFormat applyTo(SignatureFormat format) {

@@ -31,7 +31,8 @@ class ProviderRequestTest {
           Optional.empty(),
           Secrets.of("secret"),
           0,
-          new Mapping(Optional.of(Mapping.BODY_HASH), Optional.empty(), List.of()));
+          new Mapping(Optional.of(Mapping.BODY_HASH), Optional.empty(), List.of()),
+          /* isBodyHashChosen= */ true);
 
   /** The bodies of concurrent requests can fill the pool, and GitHub does not retry. */
   @Test
