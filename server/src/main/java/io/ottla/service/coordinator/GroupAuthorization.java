@@ -89,6 +89,12 @@ public record GroupAuthorization(
     return found;
   }
 
+  /** Treats a reserved name like any unused one, for a request that cannot take it. */
+  public GroupAuthorization ignoringReservations() {
+    return new GroupAuthorization(
+        context, cluster, name, () -> Optional.of(owner.get().orElse(context.owner())));
+  }
+
   /** Returns whether the action is allowed on at least one topic in the group. */
   public boolean isAllowed() {
     if (!Group.isImplicit(name)) {
@@ -128,6 +134,7 @@ public record GroupAuthorization(
   private Optional<Owner> ownerOfName() {
     return owner
         .get()
+        .or(() -> cluster.view().queue(name).map(Queue::owner).filter(context.owner()::equals))
         .or(() ->
             cluster.nameReservations().ownerOfGroup(cluster.name(), name, context.permissions()));
   }

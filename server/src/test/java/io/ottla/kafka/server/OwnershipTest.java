@@ -7,11 +7,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
@@ -236,6 +242,38 @@ class OwnershipTest {
 
     server.ok("reader", reset);
     server.ok("plain", "POST /consumer {'topics':['orders'],'group':'bob-new'}");
+  }
+
+  @Test
+  void consumerThatNeverCommitsFetchesOffsetsUnderAReservedNameUntilItIsUsed() throws Exception {
+    var topic = new OffsetFetchRequestTopic().setName("orders").setPartitionIndexes(List.of(0));
+    var fetch = new OffsetFetchRequestData().setGroupId("team-manual").setTopics(List.of(topic));
+
+    var response = (OffsetFetchResponseData) server.kafka("clerk", 7, fetch).data();
+
+    assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.NONE);
+    var partition = response.topics().getFirst().partitions().getFirst();
+    assertThat(Errors.forCode(partition.errorCode())).isEqualTo(Errors.NONE);
+    assertThat(partition.committedOffset()).isEqualTo(-1);
+
+    server.ok("ada", "POST /offset {'group':'team-manual','topic':'orders','to':'latest'}");
+    assertForbidden("clerk", 7, fetch);
+  }
+
+  @Test
+  void nameOfOwnQueueIsNotReserved() throws Exception {
+    server.ok("root", "POST /queue {'name':'team-given','topics':['orders']}");
+    server.ok("root", "PATCH /queue/team-given {'owner':'token:clerk'}");
+    var describe =
+        new ShareGroupDescribeRequestData()
+            .setGroupIds(List.of("team-given"))
+            .setIncludeAuthorizedOperations(true);
+
+    var response = (ShareGroupDescribeResponseData) server.kafka("clerk", 1, describe).data();
+
+    int read = 1 << AclOperation.READ.code();
+    assertThat(response.groups().getFirst().authorizedOperations() & read).isEqualTo(read);
+    server.ok("root", "DELETE /queue/team-given?force=true");
   }
 
   @Test

@@ -344,7 +344,7 @@ public final class GroupOffsets {
    */
   public SortedMap<NamedTopicPartition, CommittedOffset> fetch(
       ServingCluster cluster, String group) {
-    GroupAuthorization.of(describeResolver.authorization(), cluster, group).check();
+    readAuthorization(cluster, group).check();
     return LeaderRetry.call(
         cluster,
         () -> {
@@ -358,8 +358,13 @@ public final class GroupOffsets {
 
   /** Returns whether the principal may see the group's committed offsets in this topic. */
   public boolean canDescribe(ServingCluster cluster, String group, String topic) {
+    return readAuthorization(cluster, group).allowsTopic(topic);
+  }
+
+  /** A consumer with assigned partitions fetches offsets even if it never creates its group. */
+  private GroupAuthorization readAuthorization(ServingCluster cluster, String group) {
     return GroupAuthorization.of(describeResolver.authorization(), cluster, group)
-        .allowsTopic(topic);
+        .ignoringReservations();
   }
 
   private SortedMap<NamedTopicPartition, CommittedOffset> visibleOffsets(
