@@ -5,14 +5,21 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
@@ -20,6 +27,7 @@ import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -258,6 +266,33 @@ class OwnershipTest {
 
     server.ok("ada", "POST /offset {'group':'team-manual','topic':'orders','to':'latest'}");
     assertForbidden("clerk", 7, fetch);
+  }
+
+  @Test
+  void groupInItsFirstRebalanceIsHiddenFromAGrantWithoutPattern() throws InterruptedException {
+    var subscription = ConsumerProtocol.serializeSubscription(new Subscription(List.of("private")));
+    var join =
+        new JoinGroupRequestData()
+            .setGroupId("forming")
+            .setProtocolType("consumer")
+            .setSessionTimeoutMs(60_000)
+            .setRebalanceTimeoutMs(60_000);
+    join.protocols()
+        .add(
+            new JoinGroupRequestProtocol()
+                .setName("range")
+                .setMetadata(Utils.toArray(subscription)));
+    var describe = new DescribeGroupsRequestData().setGroups(List.of("forming"));
+    var list = new ListGroupsRequestData();
+
+    Thread joining = Thread.startVirtualThread(() -> server.kafka("reader", 3, join));
+
+    do {
+      assertThat(server.kafka("clerk", 4, list).toString()).doesNotContain("forming");
+      assertThat(server.kafkaError("clerk", 6, describe))
+          .isIn(Errors.GROUP_ID_NOT_FOUND, Errors.GROUP_AUTHORIZATION_FAILED);
+    } while (!joining.join(Duration.ofMillis(10)));
+    assertThat(server.kafka("monitor", 4, list).toString()).contains("forming");
   }
 
   @Test

@@ -64,13 +64,21 @@ public final class CoordinatedGroups {
     appliedGroups(cluster, runtime, dataGroup)
         .groups()
         .forEach(group -> persisted.put(group.name(), group));
-    AuthorizationContext authorization = describeResolver.authorization();
-    persisted
-        .values()
-        .removeIf(group -> !GroupAuthorization.of(authorization, cluster, group).isAllowed());
+    persisted.values().removeIf(group -> !isVisible(cluster, group));
     return combine(runtime, persisted.values(), classic).stream()
         .filter(group -> !group.isAbsent() && group.persisted().isListed())
         .toList();
+  }
+
+  /**
+   * A group has members, but no stored owner, during its first rebalance. It is then visible only
+   * with a role or a grant with a matching pattern.
+   */
+  private boolean isVisible(ServingCluster cluster, Group group) {
+    AuthorizationContext authorization = describeResolver.authorization();
+    return new GroupAuthorization(
+            authorization, cluster, group.name(), () -> Optional.of(group.owner()))
+        .isAllowed();
   }
 
   private static GroupView appliedGroups(
@@ -126,7 +134,7 @@ public final class CoordinatedGroups {
     Group persisted =
         appliedGroups(cluster, runtime, dataGroup).group(name).orElse(Group.empty(name));
     CoordinatedGroup group = combine(runtime, List.of(persisted), Map.of(name, classic)).getFirst();
-    if (group.isAbsent()) {
+    if (group.isAbsent() || !isVisible(cluster, group.persisted())) {
       throw new ServiceException(
           ErrorCode.GROUP_NOT_FOUND, "group " + ServiceError.abbreviate(name) + " does not exist");
     }
