@@ -14,7 +14,10 @@ const MAX_SHARED_BYTES = 64 << 10;
  */
 export class Publisher {
   readonly #transport: Transport;
-  /** The batches that are sent at the end of this turn. Events with an id have their own, because the others would get generated ids. */
+  /**
+   * The batches that are sent at the end of this turn. Events with an id have their own, because the others would get generated ids. So do
+   * delayed events, because the others would wait with them at `too_many_delayed`.
+   */
   readonly #openBatches = new Map<string, Batch>();
   #incompleteCalls = 0;
   readonly #onComplete = () => void this.#incompleteCalls--;
@@ -30,13 +33,13 @@ export class Publisher {
     const mayShare = this.#incompleteCalls > 0 && !signal && this.#transport.isInstrumented === false;
     this.#incompleteCalls++;
     receipt.then(this.#onComplete, this.#onComplete);
-    if (mayShare) this.#addToBatch(topic, pending);
+    if (mayShare) this.#addToBatch(topic, pending, Boolean(event.delay_ms || event.due_at));
     else void this.#send(topic, [pending], signal);
     return receipt;
   }
 
-  #addToBatch(topic: string, event: PendingEvent): void {
-    const key = `${event.hasId} ${topic}`;
+  #addToBatch(topic: string, event: PendingEvent, isDelayed: boolean): void {
+    const key = `${event.hasId} ${isDelayed} ${topic}`;
     let batch = this.#openBatches.get(key);
     if (!batch || batch.sizeBytes + event.sizeBytes > MAX_SHARED_BYTES) {
       batch = { events: [], sizeBytes: 0 };

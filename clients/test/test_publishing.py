@@ -5,6 +5,7 @@ import gc
 import json
 import math
 import threading
+from datetime import UTC, datetime
 from unittest.mock import patch
 
 from ottla import AsyncOttla, SendManyError, use_trace_context
@@ -166,6 +167,11 @@ class SharedRequestTest(StubTest):
 
         self.assertEqual([getattr(result, "code", None) for result in results], [None, "schema_violation", None, None])
         self.assertCountEqual(self.server.values, ["first", 1, 2, 3])
+
+    def test_keeps_delayed_events_apart_so_that_their_limit_holds_up_no_others(self):
+        publish, due_at = self.client.publish, datetime(2030, 1, 1, tzinfo=UTC)
+        self.publish_all(publish("t", 1), publish("t", 2, delay=60), publish("t", 3, due_at=due_at), publish("t", 4))
+        self.assertEqual([values for values in map(values_of, self.shared_requests()) if 1 in values], [[1, 4]])
 
     def test_generates_no_id_and_shares_nothing_between_topics_or_clients(self):
         other = AsyncOttla(self.server.url, token="other")

@@ -22,7 +22,7 @@ _BATCH_BYTES = 256 << 10
 class AwaitedEvent(PendingEvent):
     """The event of one call. Its constructor serializes it, on the caller's thread."""
 
-    __slots__ = ("context", "deadline", "future")
+    __slots__ = ("context", "deadline", "future", "is_delayed")
 
     future: asyncio.Future[Receipt]
     deadline: float
@@ -31,10 +31,12 @@ class AwaitedEvent(PendingEvent):
         fields = event_fields(value, key, id, options)
         super().__init__(fields, key, to_json(fields))
         self.context = contextvars.copy_context()
+        self.is_delayed = "delay_ms" in options or "due_at" in options
 
 
-# A client, a topic, and whether the events have ids. In a request with ids, an event without one would get a generated id.
-_Destination = tuple[Transport, str, bool]
+# A client, a topic, whether the events have ids, and whether they are delayed. Among events with ids, one without would get a generated id.
+# Among delayed events, one without a delay would wait with them at `too_many_delayed`.
+_Destination = tuple[Transport, str, bool, bool]
 
 
 class _Batch:
@@ -100,7 +102,7 @@ class _Combiner:
             batch.task.add_done_callback(partial(self._on_sent, batch))
 
     async def _send(self, batch: _Batch) -> None:
-        transport, topic, _ = self._destination
+        transport, topic, *_ = self._destination
         sender = Sender(transport, topic, is_buffered=False, mixes_callers=len(batch.events) > 1)
         # The deadlines of the later calls end within the linger time of the first.
         await sender.deliver(batch.events, batch.events[0].deadline, batch.report)
@@ -123,7 +125,7 @@ async def publish(transport: Transport, topic: str, event: AwaitedEvent) -> Rece
     """See `Ottla.publish`. Runs on the I/O loop."""
     event.deadline = time.monotonic() + transport.timeout
     event.future = asyncio.get_running_loop().create_future()
-    destination = transport, topic, event.has_id
+    destination = transport, topic, event.has_id, event.is_delayed
     combiners = _COMBINERS.get()
     if destination not in combiners:
         combiners[destination] = _Combiner(destination)
