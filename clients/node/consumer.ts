@@ -4,7 +4,7 @@ import { OttlaError } from './errors.js';
 import type { StoredEvent } from './events.js';
 import { awaitHandler, type BatchHandler, type Handler, runHandler } from './handler.js';
 import { type ConsumeOptions, Member } from './member.js';
-import { eventsOf, MAX_EVENTS } from './page.js';
+import { eventsOf, MAX_EVENTS, TIME_SLICE_MS } from './page.js';
 import { Shutdown } from './shutdown.js';
 import { addTraceContext, traceContextOf, withTraceContext } from './trace.js';
 import { commitTransaction, type TransactionEvent } from './transaction.js';
@@ -23,9 +23,6 @@ type PageHandler<T> = (delivery: Delivery<T>, commits: Commits) => Promise<boole
 
 /** The default size of a page in `transform`, whose results must fit in one transaction. */
 const TRANSFORM_MAX_EVENTS = 500;
-
-/** How long handlers that never wait may keep heartbeats, commits, polls and signals from running. */
-const TIME_SLICE_MS = 2;
 
 /** The errors of a transaction after which a new member can continue at the committed offsets. */
 const REJOIN_CODES = ['stale_cursor', 'not_assigned', 'consumer_not_found'];

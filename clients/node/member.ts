@@ -37,6 +37,9 @@ type Instant = { monotonicMs: number; wallMs: number };
 const DEFAULT_SESSION_TIMEOUT_MS = 45_000;
 const REPORT_TIMEOUT_MS = 2000;
 
+/** Also bounds the time for which another member waits for a partition, apart from the running handler. */
+const MAX_HEARTBEAT_INTERVAL_MS = 5000;
+
 /**
  * A member of a consumer group. It sends heartbeats until it leaves, and polls one page ahead of the page in use.
  *
@@ -87,7 +90,7 @@ export class Member<T> {
     this.#shutdown = shutdown;
     this.#sessionTimeoutMs = options.sessionTimeoutMs ?? DEFAULT_SESSION_TIMEOUT_MS;
     this.#skips = new SkipLog(transport);
-    this.#heartbeats = setInterval(() => this.#sendHeartbeat(), this.#sessionTimeoutMs / 3);
+    this.#heartbeats = setInterval(() => this.#sendHeartbeat(), Math.min(this.#sessionTimeoutMs / 3, MAX_HEARTBEAT_INTERVAL_MS));
   }
 
   /** Returns whether the session has expired at any time since the last poll that did not run ahead. */
@@ -203,7 +206,7 @@ export class Member<T> {
 
   async #sendHeartbeat(): Promise<void> {
     const sentAt = now();
-    // If a node does not respond, the next heartbeat goes to another one.
+    // If a node does not respond, a later heartbeat goes to another one.
     const timeoutMs = this.#sessionTimeoutMs / 4;
     const request = { method: 'POST', path: `/consumer/${this.id}/heartbeat`, expects: 'assignment', timeoutMs };
     const call = { deadline: this.#shutdown.deadline, signal: this.#left.signal };

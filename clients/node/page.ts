@@ -9,6 +9,9 @@ export type Unparsed<P> = P & { eventsText?: string };
 /** The highest `max_events` of the API. The server's default of `max_bytes`, 1 MiB, then limits a page. */
 export const MAX_EVENTS = 100_000;
 
+/** How long a reader whose application never waits may keep heartbeats, commits, polls and signals from running. */
+export const TIME_SLICE_MS = 2;
+
 /** The size from which parsing takes longer than sending a request. */
 const LARGE_CHARS = 64 << 10;
 

@@ -1,7 +1,7 @@
-import { Deadline } from './deadline.js';
+import { Deadline, nextTurn } from './deadline.js';
 import { type Key, keyField, type StreamEvent } from './events.js';
 import { toJson } from './json.js';
-import { eventsOf, isLarge, MAX_EVENTS, parseEventsOf, type Unparsed } from './page.js';
+import { eventsOf, isLarge, MAX_EVENTS, parseEventsOf, TIME_SLICE_MS, type Unparsed } from './page.js';
 import { Prefetch } from './prefetch.js';
 import { type Send, signalOf, type Transport } from './transport.js';
 
@@ -106,9 +106,13 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
       ahead = !isLast && isLarge(page) ? request(cursor, 0) : undefined;
       const events = await eventsOf(page);
       if (!isLast && events.length === maxEvents) ahead ??= request(cursor, 0);
+      let sliceStartMs = performance.now();
       for (const event of events) {
         if (signal?.aborted) return;
         yield event;
+        if (performance.now() - sliceStartMs < TIME_SLICE_MS) continue;
+        await nextTurn();
+        sliceStartMs = performance.now();
       }
       if (isLast || (isBackwards && events.length === 0 && !page.scan_limit_reached && !page.skipped)) return;
     }

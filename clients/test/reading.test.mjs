@@ -70,6 +70,9 @@ class Group {
 
 const SESSION_MS = 3_600_000;
 
+/** Even in a long session, because only a heartbeat reports a rebalance while the page ahead waits. */
+const HEARTBEAT_INTERVAL_MS = 5000;
+
 /**
  * Runs `consume` or `transform` until the handler has seen the last event of partition 1. `duringFirst` runs in the first handler, and
  * gets a function that makes the client complete a heartbeat. Returns the handled events as "PARTITION/OFFSET".
@@ -77,7 +80,7 @@ const SESSION_MS = 3_600_000;
 async function runMember(t, method, group, duringFirst) {
   const { ottla } = await startStub(t, (request) => group.respond(request));
   const intervals = t.mock.method(globalThis, 'setInterval').mock;
-  const heartbeat = () => intervals.calls.find((call) => call.arguments[1] === SESSION_MS / 3).arguments[0]();
+  const heartbeat = () => intervals.calls.find((call) => call.arguments[1] === HEARTBEAT_INTERVAL_MS).arguments[0]();
   const stop = new AbortController();
   const handled = [];
   await ottla[method]('t', { group: 'g', sessionTimeoutMs: SESSION_MS, signal: stop.signal }, async ({ partition, offset }) => {
@@ -383,6 +386,22 @@ describe('a stream', () => {
     const offsets = [];
     for await (const { offset } of ottla.stream('t', { maxEvents: 1 })) if (offsets.push(offset) === 3) break;
     assert.deepEqual(offsets, range(3));
+  });
+
+  it('lets the event loop run within a page whose reader never waits', async (t) => {
+    let nowMs = 0;
+    t.mock.method(performance, 'now', () => nowMs);
+    const { ottla } = await startStub(t, () => json({ events: range(3).map((offset) => ({ offset })), cursor: 'c' }));
+    const stop = new AbortController();
+    const offsets = [];
+
+    for await (const { offset } of ottla.stream('t', { signal: stop.signal })) {
+      offsets.push(offset);
+      nowMs += 10;
+      setImmediate(() => stop.abort());
+    }
+
+    assert.deepEqual(offsets, [0]);
   });
 
   it('keeps no process alive after a break, or if it is abandoned', async (t) => {
