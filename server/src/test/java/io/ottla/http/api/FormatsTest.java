@@ -43,6 +43,19 @@ class FormatsTest {
     return api.post("/events?" + query, body.getBytes(UTF_8), "Content-Type", NDJSON);
   }
 
+  @Test
+  void boundedReadIsIncompleteIfItsCursorsEndThePage() {
+    api.post("/topic", "{\"name\":\"bounded\",\"partitions\":100}").ok(201);
+    postNdjson("topic=bounded", "{\"value\":1}\n".repeat(30)).ok(201);
+    String read = "/events?partition=all&topic=bounded&until=2100-01-01&max_bytes=3000";
+
+    JsonNode page = api.get(read + "&cursors=true").ok(200);
+
+    assertThat(api.get(read).ok(200).has("scan_limit_reached")).isFalse();
+    assertThat(page.get("events").size()).isLessThan(30);
+    assertThat(page.path("scan_limit_reached").asBoolean(false)).isTrue();
+  }
+
   @ParameterizedTest
   @CsvSource({"3, 1048576, 30", "100, 2000, 1"})
   void readContinuesAfterTheCursorOfEachEvent(int partitions, int maxBytes, int minPageSize) {

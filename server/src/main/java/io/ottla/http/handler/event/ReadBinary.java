@@ -83,7 +83,7 @@ final class ReadBinary {
     var page = new ReadBinary(result.records(), summary.lengthBytes() + count * cursorBytes);
     page.writeRuns(result.records(), count, result.ids());
     if (count < available && page.cursor != null) {
-      summary = summaryOf(result, new String(page.cursor, US_ASCII));
+      summary = summaryOf(result.asIncomplete(), new String(page.cursor, US_ASCII));
     }
     return page.out.raw(summary.array(), 0, summary.lengthBytes());
   }

@@ -24,6 +24,9 @@ final class ReadJson {
   private static final int EVENT_OVERHEAD_BYTES = 176;
   static final int CURSOR_OVERHEAD_BYTES = 16;
 
+  /** The part of an event's reserved memory that is certainly free if the page omits the event. */
+  private static final int OMITTED_EVENT_BYTES = 256;
+
   private ReadJson() {}
 
   static JsonBuffer encodeFetch(FetchResult result, List<StoredRecord> records, boolean asText) {
@@ -70,11 +73,15 @@ final class ReadJson {
   /**
    * Returns how many events of a page may have their cursor, and reserves memory for those. A
    * cursor grows with the number of partitions, so a page ends early if the cursors alone would
-   * exceed {@code max_bytes}, or if there is no memory for them.
+   * exceed {@code max_bytes}. If there is no memory for them, they use that of the last events.
    */
   static int reserveCursors(int available, int cursorBytes, ReadLimits limits) {
     int count = Math.min(available, Math.max(1, limits.maxBytes() / cursorBytes));
-    return count > 1 && !limits.memory().tryReserve((long) count * cursorBytes) ? 1 : count;
+    if (count <= 1 || limits.memory().tryReserve((long) count * cursorBytes)) {
+      return count;
+    }
+    long fitting = (long) available * OMITTED_EVENT_BYTES / (OMITTED_EVENT_BYTES + cursorBytes);
+    return Math.clamp(fitting, 1, count);
   }
 
   /** Encodes a page in which each event has the cursor after it. */
@@ -91,7 +98,7 @@ final class ReadJson {
     byte[] lastCursor = writeEventsWithCursors(out, result, count, limits.asText());
     String cursor = count < available ? new String(lastCursor, US_ASCII) : pageCursor;
     writeCursorAndSkipped(out.raw(']'), cursor, result.skipped());
-    writeScan(out, result.scan());
+    writeScan(out, (count < available ? result.asIncomplete() : result).scan());
     return out.raw('}');
   }
 

@@ -73,6 +73,7 @@ public final class PollTopic {
    * @param cursor the position after this result
    * @param ids the cursors before and after each event; not thread-safe
    * @param skipped offset ranges that were deleted before they were read
+   * @param isBounded whether the read has an {@code until}
    * @param isFull whether a limit was reached, so that more events may be available immediately
    */
   public record TopicEvents(
@@ -83,7 +84,15 @@ public final class PollTopic {
       EventIds ids,
       List<Skipped> skipped,
       ScanSummary scan,
-      boolean isFull) {}
+      boolean isBounded,
+      boolean isFull) {
+    /** Returns this result for a response that omits its last events, and so completes no range. */
+    public TopicEvents asIncomplete() {
+      var incomplete = new ScanSummary(scan.errors(), scan.limitReached() || isBounded);
+      return new TopicEvents(
+          cluster, topic, records, cursor, ids, skipped, incomplete, isBounded, /* isFull= */ true);
+    }
+  }
 
   public PollTopic(ReadResolver resolver, BatchReader batchReader, TopicWatchers watchers) {
     this.resolver = resolver;

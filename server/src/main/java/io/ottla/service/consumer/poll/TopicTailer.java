@@ -304,6 +304,7 @@ public final class TopicTailer implements AutoCloseable {
         ids,
         skipped,
         endOffsets.isEmpty() ? scan : new ScanSummary(scan.errors(), !isComplete()),
+        !endOffsets.isEmpty(),
         completed.isFull());
   }
 
