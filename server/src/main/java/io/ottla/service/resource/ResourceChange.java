@@ -72,11 +72,14 @@ public record ResourceChange(
   public static ResourceChange ofIncomingWebhook(
       Optional<IncomingWebhook> before, IncomingWebhook after) {
     Map<String, Object> oldFields = before.map(ManifestFields::all).orElse(Map.of());
+    // Version 1.0 has exported this setting as a default.
+    Set<String> losingData =
+        before.isPresent() && after.isBodyHashChosen() ? Set.of("id_from") : Set.of();
     return new ResourceChange(
         "incoming_webhook",
         after.name(),
         before.isEmpty(),
-        compare(oldFields, ManifestFields.all(after), Set.of()));
+        compare(oldFields, ManifestFields.all(after), losingData));
   }
 
   public static ResourceChange ofSchedule(Optional<Schedule> before, Schedule after) {

@@ -476,6 +476,17 @@ class IncomingWebhooksTest {
   }
 
   @Test
+  void manifestNeedsForceToMergeEqualBodies() {
+    create("github", "").ok(201);
+    String manifest =
+        "{'yaml':'{incoming_webhooks: [{name: $, id_from: body:sha256}]}','force':%s}";
+
+    send("POST", "/manifest", manifest.formatted(false)).problem(409, "data_loss_not_allowed");
+    assertThat(send("POST", "/manifest", manifest.formatted(true)).ok(200).get("changes"))
+        .hasSize(1);
+  }
+
+  @Test
   void manifestCreatesWebhookAndItsExportChangesNothing() {
     String manifest =
         "{'yaml':'{topics: [{name: $-new}], incoming_webhooks: [{name: $, topic: $-new,"
