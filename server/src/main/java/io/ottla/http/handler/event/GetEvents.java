@@ -16,6 +16,7 @@ import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.consumer.stream.StreamReader;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.ScanSummary;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -101,7 +102,7 @@ public final class GetEvents implements RequestHandler {
             yield ReadJson.encodeFetch(result, result.records(), asText);
           }
           case TOPIC -> {
-            TopicRequest request = query.topicRequest();
+            TopicRequest request = pageRequest(query, includeCursors);
             TopicEvents result = reader.poll(request);
             yield includeCursors
                 ? ReadJson.encodeTopicWithCursors(result, request.limits())
@@ -120,7 +121,7 @@ public final class GetEvents implements RequestHandler {
         switch (query.source()) {
           case PARTITION -> ReadBinary.encodeFetch(reader.fetch(query.fetchRequest()));
           case TOPIC -> {
-            TopicRequest request = query.topicRequest();
+            TopicRequest request = pageRequest(query, includeCursors);
             TopicEvents result = reader.poll(request);
             yield includeCursors
                 ? ReadBinary.encodeTopicWithCursors(result, request.limits())
@@ -158,6 +159,18 @@ public final class GetEvents implements RequestHandler {
             includeCursors,
             query.valuesAsText()),
         headers);
+  }
+
+  /** Reads no more events than the page has room for with cursors like the request's. */
+  private static TopicRequest pageRequest(EventsQuery query, boolean includeCursors) {
+    TopicRequest request = query.topicRequest();
+    if (!includeCursors || request.cursor().isEmpty()) {
+      return request;
+    }
+    ReadLimits limits = request.limits();
+    int fitting =
+        limits.maxBytes() / (request.cursor().get().length() + ReadJson.CURSOR_OVERHEAD_BYTES);
+    return request.withLimits(limits.withMaxEvents(Math.clamp(fitting, 1, limits.maxEvents())));
   }
 
   private Reply pollTopicAsLines(EventsQuery query, boolean includeCursors)

@@ -65,6 +65,11 @@ public final class PollTopic {
         throw new IllegalArgumentException("only a read by key has another order");
       }
     }
+
+    public TopicRequest withLimits(ReadLimits newLimits) {
+      return new TopicRequest(
+          cluster, topic, from, until, cursor, filter, key, isPlainTextKey, order, newLimits);
+    }
   }
 
   /**
