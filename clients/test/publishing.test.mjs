@@ -1,4 +1,4 @@
-// Tests the concurrent publishes of the Node client against stub servers. quick.test.mjs imports this file.
+// Tests the concurrent publishes of the Node client against stub servers.
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { describe } from 'node:test';

@@ -10,8 +10,6 @@ import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { Ottla } from 'ottla';
 import * as testing from 'ottla/testing';
-import './publishing.test.mjs';
-import './reading.test.mjs';
 import {
   beforeAttemptTimeout, deferred, gatewayError, it, json, never, problem, range, runScript, startStub, stored,
 } from './stub-server.mjs';

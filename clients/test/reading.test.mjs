@@ -1,4 +1,4 @@
-// Tests the consumers and streams of the Node client against stub servers. quick.test.mjs imports this file.
+// Tests the consumers and streams of the Node client against stub servers.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe } from 'node:test';

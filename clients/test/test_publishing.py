@@ -1,4 +1,4 @@
-"""Tests `send_many` and concurrent publishes of both Python clients against stub servers. test_quick.py loads this file."""
+"""Tests `send_many` and concurrent publishes of both Python clients against stub servers."""
 
 import asyncio
 import gc

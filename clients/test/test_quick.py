@@ -29,11 +29,6 @@ from stub_server import NO_RESPONSE, TIMEOUT, Reply, StubServer, event, problem
 UNAUTHENTICATED = problem(401, "unauthenticated")
 
 
-def load_tests(loader, tests, pattern):
-    tests.addTests(loader.loadTestsFromNames(["test_publishing", "test_reading"]))
-    return tests
-
-
 class RangeTest(StubTest):
     def reply_with_pages(self, *pages):
         self.server.reply_with(*({"cluster": "main", "events": [], "cursor": "c"} | page for page in pages), problem(400, "past_end"))

@@ -1,4 +1,4 @@
-"""Tests the consumers and streams of both Python clients against stub servers. test_quick.py loads this file."""
+"""Tests the consumers and streams of both Python clients against stub servers."""
 
 import asyncio
 import contextvars
