@@ -121,7 +121,7 @@ final class GroupConsumeLoop {
     } finally {
       commit();
       // A poll that arrives after the member has left would add it again.
-      ReadAhead.await(pageAhead);
+      readAhead.await(pageAhead);
       readAhead.close();
       leave();
     }
@@ -130,7 +130,7 @@ final class GroupConsumeLoop {
 
   private void pollAfter(@Nullable String cursor, String group, boolean follows)
       throws InterruptedException {
-    GroupPage ahead = ReadAhead.await(pageAhead);
+    GroupPage ahead = readAhead.await(pageAhead);
     pageAhead = null;
     GroupPage page =
         ahead != null && session.continuesWith(ahead)

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over the events of one partition, read without a consumer group. Buffers one fetch
- * response, and fetches the next one ahead. Not thread-safe, except for {@link #lag}.
+ * response, and may fetch the next one ahead. Not thread-safe, except for {@link #lag}.
  */
 final class PartitionSource {
   /** Maximum number of consecutive empty responses tolerated before the end offset is reached. */
@@ -160,7 +160,7 @@ final class PartitionSource {
 
   /** Fetches and returns the next events without buffering them for {@link #advance}. */
   List<ConsumerRecord> fetch(ReadRequest request) throws InterruptedException {
-    PartitionPage ahead = ReadAhead.await(pageAhead);
+    PartitionPage ahead = readAhead.await(pageAhead);
     pageAhead = null;
     PartitionPage page = ahead == null ? retrier.call(() -> read(request)) : ahead;
     printer.reportFilterErrors(page);

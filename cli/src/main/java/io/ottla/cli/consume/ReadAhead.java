@@ -1,34 +1,53 @@
 package io.ottla.cli.consume;
 
 import io.ottla.client.wire.Transport;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches pages in the background while earlier ones are printed. Thread-safe. */
+/**
+ * Fetches pages in the background while earlier ones are printed. Their number is limited, so that
+ * their memory does not grow with the number of partitions. Thread-safe, except that only one
+ * thread may call {@link #start}.
+ */
 final class ReadAhead implements AutoCloseable {
-  private static final int MAX_CONCURRENT_READS = 4;
+  static final int MAX_PAGES = 4;
 
   private final ExecutorService executor =
-      Executors.newFixedThreadPool(
-          MAX_CONCURRENT_READS, Transport.daemonThreadFactory("read-ahead"));
+      Executors.newFixedThreadPool(MAX_PAGES, Transport.daemonThreadFactory("read-ahead"));
 
-  <T> Future<T> start(Callable<T> read) {
-    return executor.submit(read);
+  /** The pages that have been started and not yet awaited. */
+  private final Set<Future<?>> pages = ConcurrentHashMap.newKeySet();
+
+  /** Starts a read, or returns null if {@link #MAX_PAGES} others have not been awaited yet. */
+  <T> @Nullable Future<T> start(Callable<T> read) {
+    if (pages.size() >= MAX_PAGES) {
+      return null;
+    }
+    Future<T> page = executor.submit(read);
+    pages.add(page);
+    return page;
   }
 
   /**
    * Blocks for a page. Returns null if none was requested, or if the read has failed. The caller
    * then reads the page itself, and deals with the error if it recurs.
    */
-  static <T> @Nullable T await(@Nullable Future<T> page) throws InterruptedException {
+  <T> @Nullable T await(@Nullable Future<T> page) throws InterruptedException {
+    if (page == null) {
+      return null;
+    }
     try {
-      return page == null ? null : page.get();
+      return page.get();
     } catch (ExecutionException e) {
       return null;
+    } finally {
+      pages.remove(page);
     }
   }
 
