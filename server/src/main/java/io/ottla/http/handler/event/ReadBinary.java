@@ -50,7 +50,7 @@ final class ReadBinary {
   private byte @Nullable [] cursor;
 
   private ReadBinary(List<PartitionRecords> runs, int otherBytes) {
-    long sizeBytes = Integer.BYTES + otherBytes;
+    long sizeBytes = (long) Integer.BYTES + otherBytes;
     for (PartitionRecords run : runs) {
       sizeBytes += RUN_OVERHEAD_BYTES + run.topic().name().length();
       for (StoredRecord event : run.records()) {
