@@ -21,8 +21,8 @@ final class ReadAhead implements AutoCloseable {
   private final ExecutorService executor =
       Executors.newFixedThreadPool(MAX_PAGES, Transport.daemonThreadFactory("read-ahead"));
 
-  /** The pages that have been started and not yet awaited. */
-  private final Set<Future<?>> pages = ConcurrentHashMap.newKeySet();
+  /** The futures of the pages that have been started and not yet awaited. */
+  private final Set<Object> pages = ConcurrentHashMap.newKeySet();
 
   /** Starts a read, or returns null if {@link #MAX_PAGES} others have not been awaited yet. */
   <T> @Nullable Future<T> start(Callable<T> read) {
