@@ -1,19 +1,17 @@
 package io.ottla.cli.consume;
 
 import io.ottla.client.wire.Transport;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches pages in the background while earlier ones are printed. Their number is limited, so that
- * their memory does not grow with the number of partitions. Thread-safe, except that only one
- * thread may call {@link #start}.
+ * their memory does not grow with the number of partitions. Thread-safe.
  */
 final class ReadAhead implements AutoCloseable {
   static final int MAX_PAGES = 4;
@@ -21,22 +19,17 @@ final class ReadAhead implements AutoCloseable {
   private final ExecutorService executor =
       Executors.newFixedThreadPool(MAX_PAGES, Transport.daemonThreadFactory("read-ahead"));
 
-  /** The futures of the pages that have been started and not yet awaited. */
-  private final Set<Object> pages = ConcurrentHashMap.newKeySet();
+  /** A page holds a permit from its start until it has been awaited. */
+  private final Semaphore permits = new Semaphore(MAX_PAGES);
 
   /** Starts a read, or returns null if {@link #MAX_PAGES} others have not been awaited yet. */
   <T> @Nullable Future<T> start(Callable<T> read) {
-    if (pages.size() >= MAX_PAGES) {
-      return null;
-    }
-    Future<T> page = executor.submit(read);
-    pages.add(page);
-    return page;
+    return permits.tryAcquire() ? executor.submit(read) : null;
   }
 
   /**
-   * Blocks for a page. Returns null if none was requested, or if the read has failed. The caller
-   * then reads the page itself, and deals with the error if it recurs.
+   * Blocks for a page, at most once for each. Returns null if none was requested, or if the read
+   * has failed. The caller then reads the page itself, and deals with the error if it recurs.
    */
   <T> @Nullable T await(@Nullable Future<T> page) throws InterruptedException {
     if (page == null) {
@@ -47,7 +40,7 @@ final class ReadAhead implements AutoCloseable {
     } catch (ExecutionException e) {
       return null;
     } finally {
-      pages.remove(page);
+      permits.release();
     }
   }
 
