@@ -38,8 +38,6 @@ class RetentionHoldsTest {
 
   @RegisterExtension final QueueFixture queue = new QueueFixture(server.api());
 
-  private long startOffset;
-
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
     var settings = EmbeddedDeployment.settings(Duration.ofMillis(10));
@@ -256,14 +254,13 @@ class RetentionHoldsTest {
     NOW_MS.set(inMinutes(minutes).toEpochMilli());
   }
 
-  /** Waits for retention to advance the start of the topic, and asserts the new start. */
+  /** Retention may take several steps, as while a request cancels one job after another. */
   private void assertRetentionStopsAt(long expected) {
-    long previous = startOffset;
-    startOffset =
+    long startOffset =
         await()
             .until(
                 () -> queue.get("/topic/$").at("/partition_details/0/start_offset").asLong(),
-                offset -> offset > previous);
+                offset -> offset >= expected);
     assertThat(startOffset).isEqualTo(expected);
   }
 }
