@@ -133,7 +133,7 @@ test('the pages', async (suite) => {
     await server.request('/events', { topic: 'purchases', events: [1, -2, 3].map((cents) => ({ key: 'ada', value: { cents } })) });
     const proxy = await startProxy(t, server.url);
     const worker = start(t, ['python3', extract('invoice.py', proxy)]);
-    await proxy.dropResponse(/"cents":3\},"id":"invoice-/, worker.kill);
+    await proxy.dropResponse(/"cents":3\}.*"id":"invoice-/, worker.kill);
     assert.deepEqual([await cents('invoices'), await accepted('billing')], [[1, 3], 1]);
 
     start(t, ['python3', 'invoice.py']);
