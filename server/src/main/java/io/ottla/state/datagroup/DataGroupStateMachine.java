@@ -46,14 +46,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
@@ -125,13 +122,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final StateDigests stateDigests = new StateDigests();
   private final List<StateComponent> components;
 
-  /**
-   * Partitions transferred to child groups by a split. They are kept for the split checkpoints, but
-   * are neither served nor modified. Apply thread only.
-   */
-  private final Map<PartitionId, PartitionReplica> transferredPartitions = new HashMap<>();
-
-  private volatile SplitCheckpoints splitCheckpoints = SplitCheckpoints.NONE;
+  private final DataGroupSplits splits;
   private volatile long lastContentIndex = -1;
 
   /**
@@ -161,6 +152,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.listener = listener;
     this.eventIds = new EventIdTracker(limits, partitions);
     this.producers = new DataGroupProducers(partitions.values(), limits);
+    this.splits = new DataGroupSplits(this, partitions, producers);
     this.transactions = new DataGroupTransactions(group, this, producers, appendFences);
     this.components =
         List.of(
@@ -295,7 +287,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public SplitCheckpoints splitCheckpoints() {
-    return splitCheckpoints;
+    return splits.checkpoints();
   }
 
   @Override
@@ -340,14 +332,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         + appendFences.heapBytes()
         + compactions.heapBytes()
         + erasures.heapBytes()
-        + splitCheckpoints.heapBytes();
+        + splits.checkpoints().heapBytes();
   }
 
   List<StateComponent> components() {
     return components;
   }
 
-  private <T> Map<StateComponent.Tag, T> mapComponents(Function<StateComponent, T> operation) {
+  <T> Map<StateComponent.Tag, T> mapComponents(Function<StateComponent, T> operation) {
     Map<StateComponent.Tag, T> results = new EnumMap<>(StateComponent.Tag.class);
     components.forEach(component -> results.put(component.tag(), operation.apply(component)));
     return results;
@@ -391,24 +383,25 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
                 group, List.of(), new ExpiredProducerIds(), SplitCheckpoints.NONE, Map.of());
     List<OwnedDirectory> unmatched = directories.rescan(group);
     Set<PartitionId> transferredIds = Set.copyOf(saved.splitCheckpoints().partitions());
+    List<PartitionReplica> transferred = new ArrayList<>();
     for (DataGroupCheckpoint.PartitionCheckpoint partitionCheckpoint : saved.partitions()) {
       PartitionReplica replica = opener.restore(partitionCheckpoint, unmatched);
       PartitionId id = partitionCheckpoint.metadata().id();
       if (transferredIds.contains(id)) {
-        transferredPartitions.put(id, replica);
+        transferred.add(replica);
       } else {
         partitions.put(id, replica);
       }
       partitionCheckpoint.ids().forEach(chunk -> eventIds.restore(id, chunk, Long.MAX_VALUE));
       unmatched.removeIf(directory -> directory.name().equals(replica.directoryName()));
     }
+    splits.restore(saved.splitCheckpoints(), transferred);
     for (OwnedDirectory leftover : unmatched) {
       if (!isInUse(leftover.name())) {
         directories.remove(leftover.name());
       }
     }
     producers.restore(saved.expired());
-    splitCheckpoints = saved.splitCheckpoints();
     saved.restore(components);
     changes().afterEntry();
   }
@@ -471,11 +464,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case DataCommand.ExpireIdleProducers expire -> producers.expireIdle(expire);
       case DataCommand.SetLimits set -> setLimits(set.limits(), entry);
       case DataCommand.DigestState digest -> digestState(digest.checkId());
-      case SplitGroup split -> split(split, entry);
-      case DropSplitCheckpoints drop ->
-          drop.groupCount() == splitCheckpoints.groupCount()
-              ? dropSplitCheckpoints()
-              : CommandResult.DONE;
+      case SplitGroup split -> splits.apply(split, entry);
+      case DropSplitCheckpoints drop -> splits.apply(drop);
     };
   }
 
@@ -537,54 +527,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return CommandResult.DONE;
   }
 
-  private CommandResult split(SplitGroup split, Entry entry) throws IOException {
-    if (split.groupCount() > splitCheckpoints.groupCount()) {
-      dropSplitCheckpoints(); // Safe, because splits never overlap.
-      SortedMap<Integer, byte[]> childStates = new TreeMap<>();
-      for (var child : split.children().entrySet()) {
-        childStates.put(
-            child.getKey(),
-            transferToChild(child.getKey(), split.groupCount(), Set.copyOf(child.getValue())));
-      }
-      splitCheckpoints =
-          new SplitCheckpoints(split.groupCount(), entry.term(), entry.index(), childStates);
-    }
-    return CommandResult.DONE;
-  }
-
-  /**
-   * Stops serving the given partitions, and returns the initial checkpoint state of the child group
-   * that takes them over.
-   */
-  private byte[] transferToChild(int child, int groupCount, Set<PartitionId> partitionIds)
-      throws IOException {
-    List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints = new ArrayList<>();
-    for (PartitionId id : partitionIds) {
-      PartitionReplica replica = partitions.remove(id);
-      if (replica != null) {
-        transferredPartitions.put(id, replica);
-        replica.log().rollIfNotEmpty();
-        checkpoints.add(capturePartition(replica).checkpoint());
-        eventIds.drop(id);
-        listener.onDrop(id.topicId(), id.partition());
-      }
-    }
-    var sections = mapComponents(component -> component.split(child, groupCount, partitionIds));
-    return new DataGroupCheckpoint(
-            child, checkpoints, producers.expired(), SplitCheckpoints.NONE, sections)
-        .toBytes();
-  }
-
-  private CommandResult dropSplitCheckpoints() throws IOException {
-    splitCheckpoints = splitCheckpoints.withoutChildStates();
-    for (PartitionReplica replica : transferredPartitions.values()) {
-      drop(replica);
-    }
-    transferredPartitions.clear();
-    return CommandResult.DONE;
-  }
-
-  private CommandResult drop(@Nullable PartitionReplica replica) throws IOException {
+  CommandResult drop(@Nullable PartitionReplica replica) throws IOException {
     if (replica != null) {
       replica.markDropped();
       replica.producers().release();
@@ -655,12 +598,12 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     var captures = partitionsOnDisk().stream().map(this::capturePartition).toList();
     var tables =
         new DataGroupCapture.CapturedTables(
-            splitCheckpoints, mapComponents(StateComponent::capture));
+            splits.checkpoints(), mapComponents(StateComponent::capture));
     return new DataGroupCapture(
         group, disk, directories, captures, tables, producers.expired(), directoriesToDelete);
   }
 
-  private DataGroupCapture.PartitionCapture capturePartition(PartitionReplica replica) {
+  DataGroupCapture.PartitionCapture capturePartition(PartitionReplica replica) {
     return new DataGroupCapture.PartitionCapture(
         replica,
         replica.config(),
@@ -671,8 +614,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   private List<PartitionReplica> partitionsOnDisk() {
-    return Stream.concat(partitions.values().stream(), transferredPartitions.values().stream())
-        .toList();
+    return Stream.concat(partitions.values().stream(), splits.transferred().stream()).toList();
   }
 
   @Override
