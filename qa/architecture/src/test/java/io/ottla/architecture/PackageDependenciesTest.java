@@ -66,6 +66,9 @@ class PackageDependenciesTest {
               "platform.codec platform.concurrent platform.disk platform.memory",
               "storage.record storage.segment"),
           allow("storage.index", "platform.disk"),
+          allow(
+              "storage.ids",
+              "platform.disk storage.index storage.log storage.record storage.segment"),
           allow("storage.topic"),
           allow("storage.catalog"),
           allow("storage.bucket", "platform.concurrent platform.disk"),
@@ -325,7 +328,8 @@ class PackageDependenciesTest {
     "org.postgresql, benchmarks",
     "org.eclipse.jetty, http.wire http.proxy http.server service.webhook",
     "org.slf4j, platform.concurrent platform.gzip platform.net platform.time security"
-        + " storage.bucket storage.catalog storage.index storage.log storage.record storage.segment"
+        + " storage.bucket storage.catalog storage.ids storage.index storage.log"
+        + " storage.record storage.segment"
         + " replication state.datagroup cluster service http kafka server",
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",

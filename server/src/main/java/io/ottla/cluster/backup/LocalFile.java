@@ -9,6 +9,7 @@ import io.ottla.state.datagroup.CheckpointedLog;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.PartitionMetadata;
 import io.ottla.state.datagroup.PartitionReplica;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.log.LogRepair;
@@ -105,7 +106,8 @@ sealed interface LocalFile {
   }
 
   private Optional<PartitionReplica> liveReplica() {
-    return ((DataGroupStateMachine) pinned().state()).partition(id().topicId(), id().partition());
+    return ((DataGroupStateMachine) pinned().state())
+        .log(new PartitionId(id().topicId(), id().partition()));
   }
 
   /** A segment with the offsets below {@code nextOffset}. */

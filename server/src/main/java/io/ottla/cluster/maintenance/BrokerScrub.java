@@ -95,7 +95,7 @@ final class BrokerScrub {
 
   private void startOrResume(Collection<DataGroupStateMachine> groups, int brokerCount) {
     List<PartitionReplica> replicas =
-        groups.stream().flatMap(group -> group.partitions().stream()).toList();
+        groups.stream().flatMap(group -> group.logs().stream()).toList();
     resumedAtMs = clock.millis();
     totalBytes = replicas.stream().mapToLong(PartitionReplica::localBytes).sum();
     readBytes = 0;
@@ -134,9 +134,7 @@ final class BrokerScrub {
     Position position = progress.position().orElseThrow();
     PartitionId id = position.partition();
     Optional<PartitionReplica> replica =
-        groups.stream()
-            .flatMap(group -> group.partition(id.topicId(), id.partition()).stream())
-            .findAny();
+        groups.stream().flatMap(group -> group.log(id).stream()).findAny();
     try {
       ScrubResult result =
           replica.isEmpty() ? NOTHING_READ : read(replica.get(), position, maxBytes);

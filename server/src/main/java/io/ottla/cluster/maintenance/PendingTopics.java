@@ -22,6 +22,7 @@ final class PendingTopics {
   private Optional<Set<UUID>> differing = Optional.empty();
 
   private long lastTerm;
+  private int lastFeatureLevel;
   private long lastViewIndex;
   private long lastFullPassNanos;
 
@@ -30,13 +31,16 @@ final class PendingTopics {
   }
 
   /** Returns the ids of the topics to compare, or empty if all must be compared. */
-  Optional<Set<UUID>> beginPass(ClusterView view, long term, long nowNanos) {
+  Optional<Set<UUID>> beginPass(ClusterView view, long term, int featureLevel, long nowNanos) {
     Optional<Set<UUID>> changed = view.topicsChangedSince(lastViewIndex);
     Optional<Set<UUID>> unfinished = differing;
     boolean isFullPassDue =
-        term != lastTerm || nowNanos - lastFullPassNanos >= fullPassIntervalNanos;
+        term != lastTerm
+            || featureLevel != lastFeatureLevel
+            || nowNanos - lastFullPassNanos >= fullPassIntervalNanos;
     differing = Optional.empty();
     lastTerm = term;
+    lastFeatureLevel = featureLevel;
     lastViewIndex = view.appliedIndex();
     if (isFullPassDue || changed.isEmpty() || unfinished.isEmpty()) {
       lastFullPassNanos = nowNanos;

@@ -143,7 +143,7 @@ public final class Reconciler implements AutoCloseable {
 
   /** Like {@link #isServed}, but also requires each partition to have the topic's configuration. */
   public boolean isConfigured(Topic topic) {
-    PartitionConfig desired = PartitionConfig.of(topic.config());
+    PartitionConfig desired = cluster.partitionConfig(topic);
     return configsMatch(
         topic,
         actual ->
@@ -331,7 +331,8 @@ public final class Reconciler implements AutoCloseable {
     schedulePass(PASS_INTERVAL);
     PendingTopics pending =
         pendingByGroup.computeIfAbsent(group.number(), _ -> new PendingTopics(PASS_INTERVAL));
-    Optional<Set<UUID>> topicIds = pending.beginPass(cluster.view(), term, System.nanoTime());
+    Optional<Set<UUID>> topicIds =
+        pending.beginPass(cluster.view(), term, inputs.featureLevel(), System.nanoTime());
     Map<PartitionId, PartitionConfig> actual = actualConfigs(leader, topicIds);
     var changes = diffPartitions(group.number(), topicIds, actual, cluster.view());
     if (changes.stream().anyMatch(DataCommand.DropPartition.class::isInstance)) {
@@ -396,7 +397,7 @@ public final class Reconciler implements AutoCloseable {
    * @param topicIds the topics to compare, or empty for all
    * @param actual the group's partitions of those topics
    */
-  private static List<OfPartition> diffPartitions(
+  private List<OfPartition> diffPartitions(
       int group,
       Optional<Set<UUID>> topicIds,
       Map<PartitionId, PartitionConfig> actual,
@@ -413,7 +414,7 @@ public final class Reconciler implements AutoCloseable {
       }
     }
     for (Topic topic : topics) {
-      PartitionConfig config = PartitionConfig.of(topic.config());
+      PartitionConfig config = cluster.partitionConfig(topic);
       for (int partition = 0; partition < topic.partitions(); partition++) {
         PartitionId id = new PartitionId(topic.id(), partition);
         if (view.identity().orElseThrow().parentCount() > 0

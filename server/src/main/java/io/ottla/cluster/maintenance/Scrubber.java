@@ -241,7 +241,7 @@ public final class Scrubber implements AutoCloseable {
     lastRetryNanos = nowNanos;
     brokers.stateMachines().values().stream()
         .flatMap(Collection::stream)
-        .flatMap(stateMachine -> stateMachine.partitions().stream())
+        .flatMap(stateMachine -> stateMachine.logs().stream())
         .forEach(replica -> retryRepair(replica.repair()));
   }
 

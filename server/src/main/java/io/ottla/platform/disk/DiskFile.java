@@ -1,6 +1,8 @@
 package io.ottla.platform.disk;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 
 /**
@@ -14,6 +16,17 @@ public interface DiskFile extends AutoCloseable {
    * @return the number of bytes read, which is 0 at or past the end of the file
    */
   int read(ByteBuffer target, long positionBytes) throws IOException;
+
+  /**
+   * Returns a read-only view of a file that no longer changes. It stays valid until the arena is
+   * closed, even if this file is closed first. An access throws {@link InternalError} if the disk
+   * fails.
+   */
+  default MemorySegment map(Arena arena) throws IOException {
+    MemorySegment copy = arena.allocate(sizeBytes(), Long.BYTES);
+    read(copy.asByteBuffer(), 0);
+    return copy.asReadOnly();
+  }
 
   /** Writes all of {@code source} at {@code positionBytes}. */
   void write(ByteBuffer source, long positionBytes) throws IOException;

@@ -3,6 +3,8 @@ package io.ottla.platform.disk;
 import io.ottla.platform.metrics.Histogram;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
@@ -228,6 +230,11 @@ public final class SystemDisk implements Disk {
       }
       target.limit(limit);
       return total;
+    }
+
+    @Override
+    public MemorySegment map(Arena arena) throws IOException {
+      return channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena);
     }
 
     @Override

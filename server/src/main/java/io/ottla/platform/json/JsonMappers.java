@@ -13,6 +13,9 @@ public final class JsonMappers {
   /** The id with which {@code @JacksonInject} lets a boolean field be absent, and then false. */
   public static final String FALSE_IF_ABSENT = "false_if_absent";
 
+  /** Likewise for a number, which is then 0. */
+  public static final String ZERO_IF_ABSENT = "zero_if_absent";
+
   /** The id of an injected feature level, which is 1 unless the reader supplies another. */
   public static final String FEATURE_LEVEL = "feature_level";
 
@@ -29,7 +32,10 @@ public final class JsonMappers {
   private static JsonMapper.Builder forRecords(JsonFactory factory) {
     return JsonMapper.builder(factory)
         .injectableValues(
-            new InjectableValues.Std().addValue(FALSE_IF_ABSENT, false).addValue(FEATURE_LEVEL, 1))
+            new InjectableValues.Std()
+                .addValue(FALSE_IF_ABSENT, false)
+                .addValue(ZERO_IF_ABSENT, 0)
+                .addValue(FEATURE_LEVEL, 1))
         .enable(MapperFeature.INFER_RECORD_GETTERS_FROM_COMPONENTS_ONLY);
   }
 

@@ -91,7 +91,7 @@ public final class DescribeTopics {
     }
     long nowMs = cluster.clock().millis();
     var query = new LeaderQuery.ShortestIdWindow(topic.id(), nowMs);
-    long shortestMs = topic.maxIdWindowMs(nowMs);
+    long shortestMs = cluster.idWindowMs(topic);
     for (int group : Set.copyOf(topic.groupOfPartition())) {
       Optional<Long> windowMs = cluster.dataGroup(group).tryQueryLeader(query);
       if (windowMs.isEmpty()) {

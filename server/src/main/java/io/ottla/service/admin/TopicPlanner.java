@@ -1,6 +1,7 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueConstraints;
@@ -62,6 +63,12 @@ public final class TopicPlanner {
 
   /** Validates a configuration, unless it is unchanged. */
   private void validateConfig(TopicConfig before, TopicConfig config, ClusterIdentity cluster) {
+    if (deployment.featureLevel() < FeatureLevel.V2_0
+        && config.heapIdWindowMs() > TopicConfig.MAX_HEAP_ID_WINDOW_MS) {
+      throw ServiceException.invalid(
+          "min_id_window_ms",
+          "a window of more than 24 hours needs feature level 2: run ottla feature upgrade");
+    }
     if (config.equals(before)) {
       return;
     }

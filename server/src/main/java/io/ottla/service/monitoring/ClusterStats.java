@@ -43,13 +43,10 @@ public record ClusterStats(
    * Statistics of the limits on replicated state.
    *
    * @param usage the usage of the metadata, and of the data groups with a local leader
-   * @param idWindows the deduplication windows of the data groups with a local leader
    * @param rejections the number of requests that this node has rejected, for every kind
    */
   public record LimitStats(
-      List<DescribeLimits.GroupUsage> usage,
-      List<DescribeLimits.ShortestWindow> idWindows,
-      Map<StateKind, Long> rejections) {}
+      List<DescribeLimits.GroupUsage> usage, Map<StateKind, Long> rejections) {}
 
   /**
    * Statistics of a Raft group: the metadata group (number 0) or a data group.

@@ -102,10 +102,7 @@ public final class DeploymentStatsCollector {
         topicStats(cluster),
         lags(cluster),
         cluster.maintenance().stats(),
-        new ClusterStats.LimitStats(
-            DescribeLimits.localUsage(cluster),
-            DescribeLimits.localIdWindows(cluster),
-            cluster.rejectionCounts()),
+        new ClusterStats.LimitStats(DescribeLimits.localUsage(cluster), cluster.rejectionCounts()),
         new ClusterStats.CopyStats(
             cluster.copies().fetchedBytes(), cluster.copies().reusedBytes()));
   }

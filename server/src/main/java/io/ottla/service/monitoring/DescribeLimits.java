@@ -6,7 +6,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.datagroup.LeaderReplica;
-import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataUsage;
@@ -35,13 +34,6 @@ public final class DescribeLimits {
    */
   public record LimitsReport(
       String cluster, List<GroupUsage> usage, List<Integer> unavailableGroups) {}
-
-  /**
-   * The shortest deduplication window of any topic or owner in one data group.
-   *
-   * @param kind {@link StateKind#EVENT_IDS} or {@link StateKind#IDEMPOTENCY_KEYS}
-   */
-  public record ShortestWindow(int group, StateKind kind, long windowMs) {}
 
   public DescribeLimits(Deployment deployment) {
     this.deployment = deployment;
@@ -82,22 +74,6 @@ public final class DescribeLimits {
       }
     }
     return report;
-  }
-
-  /** Returns the shortest windows of the data groups with a local leader. Does no I/O. */
-  static List<ShortestWindow> localIdWindows(ServingCluster cluster) {
-    long nowMs = cluster.clock().millis();
-    List<ShortestWindow> windows = new ArrayList<>();
-    for (DataGroup group : cluster.dataGroups()) {
-      LeaderReplica leader = group.localLeader().orElse(null);
-      if (leader != null) {
-        long idsMs = leader.eventIds().shortestWindowMs(_ -> true, nowMs);
-        long keysMs = leader.transactions().receipts().shortestKeyWindowMs(nowMs);
-        windows.add(new ShortestWindow(group.number(), StateKind.EVENT_IDS, idsMs));
-        windows.add(new ShortestWindow(group.number(), StateKind.IDEMPOTENCY_KEYS, keysMs));
-      }
-    }
-    return windows;
   }
 
   private static List<GroupUsage> metadataUsage(ClusterView view) {

@@ -165,10 +165,12 @@ public final class DescribeProblems {
       return Optional.empty();
     }
     String summary =
-        "The feature level is 1, so dead letters can be evicted and expire with their events, a new"
-            + " filter does not apply to waiting jobs, a webhook's filter skips events that lack a"
-            + " field, queues cannot resend a range, and a resend or retry can revive a cancelled"
-            + " job. Nodes of version 1.0 also delete waiting jobs, and skip filter errors.";
+        "The feature level is 1, so event ids and idempotency keys are kept in memory, by default"
+            + " for as little as two minutes, and their rate is limited. Dead letters can be"
+            + " evicted and expire with their events, a new filter does not apply to waiting jobs,"
+            + " a webhook's filter skips events that lack a field, queues cannot resend a range,"
+            + " and a resend or retry can revive a cancelled job. Nodes of version 1.0 also delete"
+            + " waiting jobs, and skip filter errors.";
     return Optional.of(
         HealthProblem.of(ProblemKind.FEATURE_LEVEL_LOW, Resource.DEPLOYMENT, summary)
             .withCommand("feature list")

@@ -96,7 +96,7 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       explanation = "was discarded or has expired: to run it again, use another id";
     } else if (isRetry) {
       explanation =
-          "was cancelled, and this event is a retry: to replace the job, send a later timestamp";
+          "was cancelled, and this event is a retry: to replace the job, send another timestamp";
     } else {
       explanation =
           "was cancelled in one queue, but another queue still has it: cancel it there too, or use"
@@ -116,7 +116,8 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       case OVERLOADED -> retriable(ErrorCode.OVERLOADED, detail).notAppended();
       case DISK_FULL -> retriable(ErrorCode.DISK_FULL, detail).notAppended();
       case TIMED_OUT, FAILED -> retriable(ErrorCode.NOT_COMMITTED, detail).notAppended();
-      case CLOSED, STALE_PARTITION_COUNT -> retriable(ErrorCode.NOT_READY, detail).notAppended();
+      case CLOSED, STALE_PARTITION_COUNT, IDS_NOT_CHECKED ->
+          retriable(ErrorCode.NOT_READY, detail).notAppended();
       case TOO_LARGE -> ServiceError.of(ErrorCode.BATCH_TOO_LARGE, detail).notAppended();
       case INVALID_BATCH -> ServiceError.of(ErrorCode.INVALID_REQUEST, detail).notAppended();
       case SEQUENCE_TOO_OLD ->

@@ -326,7 +326,7 @@ final class AppendSender {
           appends.get(index).dedupToken().orElse(null) instanceof SequenceDedupToken;
       case NotAppended notAppended ->
           switch (notAppended.reason()) {
-            case NO_LEADER, TERM_CHANGED -> true;
+            case NO_LEADER, TERM_CHANGED, IDS_NOT_CHECKED -> true;
             case NO_SUCH_PARTITION -> cluster.view().topic(topic.id()).isPresent();
             case OVERLOADED,
                 DISK_FULL,

@@ -21,6 +21,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
+import io.ottla.state.producer.IdHash;
 import io.ottla.state.producer.IdWindow;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -42,10 +43,10 @@ import org.jspecify.annotations.Nullable;
  * already has, nothing is appended and the result lists the duplicates. The remaining events are
  * then resent. The new events of a partition are therefore appended atomically and in order.
  *
- * <p>Adding partitions changes the partition that a key or id selects. For the following 24 hours,
- * each id is therefore first looked up where the earlier partition counts would have put it. Those
- * partitions are fenced before the lookup, so that a delayed attempt cannot append the id there
- * afterwards.
+ * <p>Adding partitions changes the partition that a key or id selects. For one deduplication
+ * window, each id is therefore first looked up where the earlier partition counts would have put
+ * it. Those partitions are fenced before the lookup, so that a delayed attempt cannot append the id
+ * there afterwards.
  *
  * <p>Single-use, and confined to the request thread.
  */
@@ -54,6 +55,7 @@ final class IdDedupSender {
   private final ProduceMetrics metrics;
   private final long nowMs;
   private final boolean replacesCancelledJobs;
+  private final boolean hasIdLogs;
   private final AppendErrors errors;
   private final EventChecksum checksum = new EventChecksum();
 
@@ -95,7 +97,7 @@ final class IdDedupSender {
   /** The events of one partition. */
   private static final class PartitionEvents {
     final int number;
-    final Map<Long, PendingEvent> byIdHash = new HashMap<>();
+    final Map<String, PendingEvent> byId = new HashMap<>();
     final List<PendingEvent> unsent = new ArrayList<>();
     @Nullable Failed failure;
 
@@ -122,9 +124,12 @@ final class IdDedupSender {
     this.nowMs = nowMs;
     this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
     long clusterTimeMs = topicRef.cluster().clock().millis();
+    hasIdLogs = topicRef.cluster().featureLevel() >= FeatureLevel.V2_0;
+    maxDedupWindowMs = topicRef.cluster().idWindowMs(topicRef.topic());
     recentPartitionCounts =
-        topicRef.topic().partitionCountsAfter(clusterTimeMs - IdWindow.MAX_AGE_MS);
-    maxDedupWindowMs = topicRef.topic().maxIdWindowMs(clusterTimeMs);
+        hasIdLogs
+            ? topicRef.topic().possibleCountsAfter(clusterTimeMs - maxDedupWindowMs)
+            : topicRef.topic().partitionCountsAfter(clusterTimeMs - IdWindow.MAX_AGE_MS);
   }
 
   /** Adds the next event. */
@@ -133,7 +138,7 @@ final class IdDedupSender {
     PendingEvent pending = new PendingEvent(event, fingerprint(event), partition);
     events.add(pending);
     if (event.id() != null) {
-      pending.original = partition.byIdHash.putIfAbsent(pending.fingerprint.idHash(), pending);
+      pending.original = partition.byId.putIfAbsent(event.id(), pending);
     }
     if (pending.original == null) {
       partition.unsent.add(pending);
@@ -217,8 +222,7 @@ final class IdDedupSender {
         original.jobLoss() == IdWindow.JobLoss.CANCELLED && !replacesCancelledJobs;
     if (original.jobLoss() != IdWindow.JobLoss.NONE && !staysCancelled) {
       String id = Objects.requireNonNull(pending.event.id());
-      boolean isRetry =
-          pending.fingerprint.isRetryOf(original) || pending.fingerprint.shortlyPrecedes(original);
+      boolean isRetry = pending.fingerprint.isRetryOf(original);
       pending.partition.failure =
           new Failed(pending.partition.number, errors.jobLost(id, original.jobLoss(), isRetry));
       return;
@@ -235,8 +239,12 @@ final class IdDedupSender {
       return new Fingerprint(Fingerprint.NO_ID, 0, timestampOf(event));
     }
     byte[] id = event.id().getBytes(StandardCharsets.UTF_8);
+    IdHash hash = IdHash.of(id);
     return new Fingerprint(
-        Fingerprint.hashOf(id), checksum.checksumWithId(id, event), markedTimestampOf(event));
+        hash.high(),
+        checksum.checksumWithId(id, event),
+        markedTimestampOf(event),
+        hasIdLogs ? hash.extension() : IdHash.NO_EXTENSION);
   }
 
   private long timestampOf(Event event) {
@@ -246,7 +254,7 @@ final class IdDedupSender {
   /** Marks the timestamp if it would not identify a retry, because the server assigns it. */
   private long markedTimestampOf(Event event) {
     long timestampMs = timestampOf(event);
-    if (topicRef.cluster().featureLevel() < FeatureLevel.V2_0) {
+    if (!hasIdLogs) {
       return timestampMs;
     }
     if (!replacesCancelledJobs) {
@@ -309,7 +317,10 @@ final class IdDedupSender {
         partition.unsent.stream().map(pending -> pending.event).toList(),
         nowMs,
         new PartitionAppend.Condition.Deduplicated(
-            new IdDedupToken(fingerprints, topicRef.topic().partitions())),
+            new IdDedupToken(
+                fingerprints,
+                topicRef.topic().partitions(),
+                hasIdLogs ? IdDedupToken.UNCHECKED : IdDedupToken.ON_HEAP)),
         deadlineNanos);
   }
 

@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.security.authorization.Owner;
-import io.ottla.state.producer.IdDedupToken.Fingerprint;
+import io.ottla.state.producer.IdHash;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -41,6 +41,6 @@ public record ProducerSequence(long producerId, long sequence) {
   }
 
   private static long negativeHashOf(String text) {
-    return Fingerprint.hashOf(text.getBytes(StandardCharsets.UTF_8)) | Long.MIN_VALUE;
+    return IdHash.of(text.getBytes(StandardCharsets.UTF_8)).high() | Long.MIN_VALUE;
   }
 }

@@ -6,6 +6,8 @@ import static io.ottla.state.transaction.TransactionResult.EVENTS_LOST;
 import static io.ottla.state.transaction.TransactionResult.STALE_CURSOR;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.FeatureLevel;
+import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
@@ -29,10 +31,11 @@ import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TopicConfig;
-import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdHash;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.transaction.CommitReceipt;
+import io.ottla.state.transaction.CommitReceipt.KeyLookup;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
@@ -182,9 +185,9 @@ public final class PublishAndCommit {
       TransactionInput input,
       TransactionEvents events,
       long startNanos) {
-    CommitTransaction toCommand(List<TransactionPart> parts) {
+    CommitTransaction toCommand(List<TransactionPart> parts, Optional<KeyLookup> key) {
       return new CommitTransaction(
-          dedupToken(), parts, receipt().stream().toList(), changedTopics());
+          dedupToken(), parts, receipt(key).stream().toList(), changedTopics());
     }
 
     /**
@@ -201,7 +204,7 @@ public final class PublishAndCommit {
     }
 
     /** Returns the receipt, unless a sequence or nothing at all identifies a retry. */
-    Optional<CommitReceipt> receipt() {
+    Optional<CommitReceipt> receipt(Optional<KeyLookup> lookup) {
       Optional<String> key = request.idempotencyKey();
       if (request.producer().isPresent() || (key.isEmpty() && input.fingerprint().isEmpty())) {
         return Optional.empty();
@@ -210,19 +213,45 @@ public final class PublishAndCommit {
       return Optional.of(
           key.isPresent()
               ? new CommitReceipt(
-                  owner, CommitReceipt.ReceiptType.KEY, hash(key.get()), checksum, minKeyWindowMs())
+                  owner,
+                  CommitReceipt.ReceiptType.KEY,
+                  hash(key.get()),
+                  checksum,
+                  lookup.isPresent() ? 0 : minKeyWindowMs(),
+                  lookup)
               : new CommitReceipt(owner, CommitReceipt.ReceiptType.INPUT, checksum, checksum, 0));
     }
 
-    /** Returns the longest minimum window among the topics that the transaction publishes to. */
+    /**
+     * Looks up the idempotency key in the id logs of a coordinator and of other data groups. Empty
+     * without a key, and at feature level 1.
+     */
+    Optional<KeyLookup> lookUpKey(TransactionCoordinator coordinator, List<Integer> otherGroups) {
+      if (request.idempotencyKey().isEmpty() || cluster.featureLevel() < FeatureLevel.V2_0) {
+        return Optional.empty();
+      }
+      // A key has no line break.
+      String ownedKey = request.idempotencyKey().get() + "\n" + owner.id();
+      var query =
+          new LeaderQuery.FindKey(
+              IdHash.of(ownedKey.getBytes(StandardCharsets.UTF_8)), cluster.clock().millis());
+      KeyLookup found = coordinator.group().queryLeader(query);
+      for (int group : otherGroups) {
+        KeyLookup other = cluster.dataGroup(group).queryLeader(query);
+        found = found.orNewer(other.commitNumber(), other.checksum());
+      }
+      return Optional.of(found);
+    }
+
+    /** Returns the time for which feature level 1 keeps the key: the longest of the topics. */
     private long minKeyWindowMs() {
       return request.events().stream()
           .map(TopicEvent::topic)
           .distinct()
           .flatMap(name -> cluster.view().topic(name).stream())
-          .mapToLong(topic -> topic.config().minIdWindowMs())
+          .mapToLong(topic -> topic.config().heapIdWindowMs())
           .max()
-          .orElse(TopicConfig.DEFAULT_MIN_ID_WINDOW_MS);
+          .orElse(TopicConfig.DEFAULT_HEAP_ID_WINDOW_MS);
     }
 
     private long checksum() {
@@ -230,7 +259,7 @@ public final class PublishAndCommit {
     }
 
     private static long hash(String text) {
-      return IdDedupToken.Fingerprint.hashOf(text.getBytes(StandardCharsets.UTF_8));
+      return IdHash.of(text.getBytes(StandardCharsets.UTF_8)).high();
     }
 
     Optional<SequenceDedupToken> dedupToken() {
@@ -253,7 +282,8 @@ public final class PublishAndCommit {
     try {
       List<TransactionPart> parts = prepared.events().buildParts(prepared.owner());
       TransactionCoordinator coordinator = prepared.input().selectCoordinator(coordinators, parts);
-      CommitTransaction transaction = prepared.toCommand(parts);
+      CommitTransaction transaction =
+          prepared.toCommand(parts, prepared.lookUpKey(coordinator, List.of()));
       checkAdmission(prepared.cluster(), coordinator, transaction);
       return awaitDelivery(
           prepared, coordinator, parts, prepared.input().propose(coordinator, transaction));
@@ -272,7 +302,8 @@ public final class PublishAndCommit {
     boolean needsLookup =
         !mayBeReplay
             || prepared.request().coordinatorName().isPresent()
-            || (error.code() == ErrorCode.DISK_FULL && prepared.receipt().isPresent());
+            || (error.code() == ErrorCode.DISK_FULL
+                && prepared.receipt(Optional.empty()).isPresent());
     if (error.mayHaveAppended() || !needsLookup) {
       throw error.exception();
     }
@@ -285,10 +316,14 @@ public final class PublishAndCommit {
       // An earlier attempt may have made the cursor stale, so the next leader has to decide.
       throw isStaleCursor || noLeader.error().requiresForwarding() ? noLeader : error.exception();
     }
-    CommitTransaction retry = prepared.toCommand(List.of());
+    // A split may have moved the input here since the transaction committed.
+    List<Integer> ancestors =
+        Outboxes.ofAncestors(prepared.cluster(), coordinator.group().number()).groups();
+    CommitTransaction retry =
+        prepared.toCommand(List.of(), prepared.lookUpKey(coordinator, ancestors));
     TransactionResult byReceipt =
-        prepared
-            .receipt()
+        retry.receipts().stream()
+            .findAny()
             .map(receipt -> state.receipts().check(receipt, retry.topics()))
             .orElse(DONE);
     boolean hasReceipt = byReceipt == DUPLICATE || byReceipt == EVENTS_LOST;
@@ -388,8 +423,8 @@ public final class PublishAndCommit {
       case BUSY ->
           throw ServiceError.of(
                   ErrorCode.NO_LEADER,
-                  "the transaction cannot be committed right now: a topic is being deleted, or"
-                      + " the queue's partition is being moved")
+                  "the transaction cannot be committed right now: a topic is being deleted, the"
+                      + " queue's partition is being moved, or too many keys are in flight")
               .retrySoon()
               .exception();
       case KEY_REUSED ->

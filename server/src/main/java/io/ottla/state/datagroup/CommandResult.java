@@ -43,6 +43,9 @@ public sealed interface CommandResult {
       new NotAppended(Reason.PRODUCER_FENCED, "the producer has been fenced by a higher epoch");
   CommandResult STALE_PARTITION_COUNT =
       new NotAppended(Reason.STALE_PARTITION_COUNT, "partitions were added during the request");
+  CommandResult IDS_CHANGED =
+      new NotAppended(Reason.IDS_NOT_CHECKED, "other event ids were stored during the request");
+
   CommandResult HELD = new NotAppended(Reason.DOES_NOT_APPLY, "a queue needs these records");
   CommandResult NOT_COMPACTED =
       new NotAppended(
@@ -180,6 +183,8 @@ public sealed interface CommandResult {
     /** An internal error occurred before the append was proposed. The server log has the cause. */
     FAILED,
     /** The cluster is shutting down. */
-    CLOSED
+    CLOSED,
+    /** The leader has not been able to look up the event ids. Retriable after a short backoff. */
+    IDS_NOT_CHECKED
   }
 }

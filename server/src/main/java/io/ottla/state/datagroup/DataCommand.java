@@ -14,6 +14,7 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.webhook.LoggedAttempt;
+import io.ottla.storage.ids.IdRecord;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.log.SegmentErasure;
@@ -119,9 +120,25 @@ public sealed interface DataCommand {
       UUID topicId, int partition, long baseOffset, ByteBuffer batch, List<Delay> delays)
       implements OfPartition {}
 
-  /** Loads event ids from a backup into a restored partition's deduplication window. Idempotent. */
+  /** Loads event ids from a backup onto the heap, as feature level 1 does. Idempotent. */
   @Kind(12)
   record RestoreIds(UUID topicId, int partition, IdWindow.Snapshot ids) implements OfPartition {}
+
+  /**
+   * Appends records from a backup to a restored partition's id log. A repetition is harmless.
+   * Requires feature level 2.
+   *
+   * @param records a sequence of {@link IdRecord}s
+   */
+  @Kind(33)
+  record RestoreIdRecords(UUID topicId, int partition, ByteBuffer records) implements OfPartition {}
+
+  /**
+   * Deletes the expired segments of the group's id logs, and moves any event ids from the heap to
+   * them. Requires feature level 2.
+   */
+  @Kind(32)
+  record ExpireIds() implements DataCommand {}
 
   /**
    * Makes the partition reject new event ids and sequences from requests that know fewer partitions

@@ -7,6 +7,7 @@ import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.KafkaProducerStates;
+import io.ottla.storage.ids.IdLog;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.segment.LogFile;
 import java.io.IOException;
@@ -110,7 +111,9 @@ final class DataGroupCapture implements ReplicatedState.Capture {
   private void syncDroppedPartition(PartitionReplica replica) throws IOException {
     Path directory = directories.path(replica.awaitDrop());
     for (Path file : disk.list(directory)) {
-      syncFile(file);
+      if (!file.endsWith(IdLog.INDEX_DIRECTORY)) {
+        syncFile(file);
+      }
     }
     disk.forceDirectory(directory);
   }

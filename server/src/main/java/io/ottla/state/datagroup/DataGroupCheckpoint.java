@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -87,7 +88,10 @@ record DataGroupCheckpoint(
                 partition -> partition.with(partition.metadata().withGroup(owner), partition.log()))
             .sorted(Comparator.comparing(partition -> partition.metadata().id()))
             .toList();
-    return new DataGroupCheckpoint(owner, sorted, expired, splitCheckpoints, components);
+    Map<StateComponent.Tag, byte[]> sections = new HashMap<>(components);
+    sections.computeIfPresent(
+        StateComponent.Tag.ID_LOGS, (_, section) -> section.length == 0 ? null : section);
+    return new DataGroupCheckpoint(owner, sorted, expired, splitCheckpoints, sections);
   }
 
   /**

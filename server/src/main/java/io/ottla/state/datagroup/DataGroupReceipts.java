@@ -9,13 +9,17 @@ import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.IdHash;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
 import io.ottla.state.transaction.CommitHistory;
 import io.ottla.state.transaction.CommitReceipt;
+import io.ottla.state.transaction.CommitReceipt.KeyLookup;
 import io.ottla.state.transaction.CommitReceipt.ReceiptType;
 import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionResult;
+import io.ottla.storage.ids.IdLog;
+import io.ottla.storage.ids.IdRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -26,7 +30,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -34,9 +37,10 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * The receipts of the HTTP transactions that a data group has recently committed. Each owner has
- * one {@link IdWindow} per receipt type and minimum window. Thread-safe; only the apply thread
- * modifies it.
+ * The receipts of the HTTP transactions that a data group has recently committed. Idempotency keys
+ * are in an {@linkplain IdLogs id log}. For the other receipts, and the keys of feature level 1,
+ * each owner has one {@link IdWindow} per type and minimum window. Thread-safe; only the apply
+ * thread modifies it.
  *
  * <h2>Invariants</h2>
  *
@@ -61,6 +65,9 @@ public final class DataGroupReceipts implements StateComponent {
   /** An eviction rebuilds the window's index, so it removes one in this many receipts at once. */
   private static final int EVICTION_DIVISOR = 8;
 
+  /** Is out of date for any id log. */
+  private static final KeyLookup NO_LOOKUP = new KeyLookup(0, 0, -1, 0, 0);
+
   private final SortedMap<WindowKey, IdWindow> windows =
       new TreeMap<>(
           Comparator.comparing(WindowKey::owner)
@@ -68,6 +75,7 @@ public final class DataGroupReceipts implements StateComponent {
               .thenComparingLong(WindowKey::minWindowMs));
 
   private final CommitHistory history = new CommitHistory();
+  private final IdLogs idLogs;
 
   /** The commit time of the newest key in any window that has been removed, or 0. */
   private long removedUpToMs;
@@ -91,6 +99,34 @@ public final class DataGroupReceipts implements StateComponent {
       @JsonProperty("min_window_ms") long minWindowMs,
       @JsonProperty("receipts") ByteBuffer receipts) {}
 
+  DataGroupReceipts(IdLogs idLogs) {
+    this.idLogs = idLogs;
+  }
+
+  /** Looks up a key in the id log. Blocks for the disk; see {@link IdLog#find}. */
+  public KeyLookup lookUp(IdHash key, long nowMs) throws IOException {
+    IdLogs.OpenLog log = idLogs.keys().orElse(null);
+    IdLog.Found found =
+        log == null
+            ? new IdLog.Found(List.of(), 0)
+            : log.ids().find(new long[] {key.high()}, nowMs);
+    return withNewest(
+        new KeyLookup(key.high(), key.extension(), found.recordCount(), 0, 0),
+        found.records().stream()
+            .filter(record -> record.timeMs() + IdLogs.KEY_WINDOW_MS >= nowMs)
+            .toList());
+  }
+
+  private static KeyLookup withNewest(KeyLookup lookup, List<IdRecord> records) {
+    KeyLookup newest = lookup;
+    for (IdRecord record : records) {
+      if (record.hash() == lookup.hash() && record.hashExtension() == lookup.hashExtension()) {
+        newest = newest.orNewer(record.offset(), record.checksum());
+      }
+    }
+    return newest;
+  }
+
   /** Returns the commit numbers and losses, which also apply to transactions with a sequence. */
   public CommitHistory history() {
     return history;
@@ -101,20 +137,29 @@ public final class DataGroupReceipts implements StateComponent {
    *
    * @param topics the names of the topics that the transaction changes
    * @return {@code DONE} if it is absent, {@code KEY_REUSED} if its identifier belongs to a
-   *     different transaction, and otherwise the result of {@link CommitHistory#checkRetry}
+   *     different transaction, {@code BUSY} if its key needs another {@link #lookUp}, and otherwise
+   *     the result of {@link CommitHistory#checkRetry}
    */
   public synchronized TransactionResult check(CommitReceipt receipt, List<String> topics) {
-    IdEntry original =
-        windowsOf(receipt.owner(), receipt.type()).stream()
-            .map(window -> window.find(receipt.idHash()))
-            .filter(Objects::nonNull)
-            .max(Comparator.comparingLong(IdEntry::offset))
-            .orElse(null);
-    if (original == null) {
+    KeyLookup original = receipt.lookup().orElse(NO_LOOKUP);
+    IdLogs.OpenLog keys = idLogs.keys().orElse(null);
+    if (keys != null && receipt.type() == ReceiptType.KEY) {
+      Optional<List<IdRecord>> unchecked = keys.ids().since(original.checkedCount());
+      if (unchecked.isEmpty()) {
+        return TransactionResult.BUSY;
+      }
+      original = withNewest(original, unchecked.get());
+    }
+    for (IdWindow window : windowsOf(receipt.owner(), receipt.type())) {
+      IdEntry entry = window.find(receipt.idHash());
+      original = entry == null ? original : original.orNewer(entry.offset(), entry.checksum());
+    }
+
+    if (original.commitNumber() == 0) {
       return TransactionResult.DONE;
     }
     return original.checksum() == receipt.checksum()
-        ? history.checkRetry(original.offset(), topics)
+        ? history.checkRetry(original.commitNumber(), topics)
         : TransactionResult.KEY_REUSED;
   }
 
@@ -132,7 +177,7 @@ public final class DataGroupReceipts implements StateComponent {
    */
   public synchronized Optional<LimitExceeded> checkLimit(
       List<CommitReceipt> added, long nowMs, long limitBytes) {
-    return checkWindowsAbove(TopicConfig.DEFAULT_MIN_ID_WINDOW_MS, added, nowMs, limitBytes / 2)
+    return checkWindowsAbove(TopicConfig.DEFAULT_HEAP_ID_WINDOW_MS, added, nowMs, limitBytes / 2)
         .or(() -> checkWindowsAbove(0, added, nowMs, limitBytes));
   }
 
@@ -185,20 +230,18 @@ public final class DataGroupReceipts implements StateComponent {
     return Math.clamp(nowMs - evictedUpToMs, 0, EventIdTracker.WINDOW_MS);
   }
 
-  /** Returns the shortest {@link #keyWindowMs} of any owner. */
-  public synchronized long shortestKeyWindowMs(long nowMs) {
-    return windows.keySet().stream()
-        .mapToLong(key -> keyWindowMs(key.owner(), nowMs))
-        .reduce(Math.clamp(nowMs - removedUpToMs, 0, EventIdTracker.WINDOW_MS), Math::min);
-  }
-
   /** Adds a receipt that has passed {@link #checkLimit}, and evicts old receipts. */
-  synchronized void add(CommitReceipt receipt, long nowMs, StateLimits limits) {
+  synchronized void add(CommitReceipt receipt, long nowMs, StateLimits limits) throws IOException {
+    long number = history.nextNumber(nowMs);
+    if (receipt.lookup().orElse(null) instanceof KeyLookup key) {
+      idLogs.appendKey(
+          new IdRecord(key.hash(), key.hashExtension(), nowMs, receipt.checksum(), nowMs, number));
+      return;
+    }
     IdWindow window = windows.computeIfAbsent(WindowKey.of(receipt), _ -> new IdWindow());
     if (window.size() == 0) {
       window.markEvictedUpTo(removedUpToMs);
     }
-    long number = history.nextNumber(nowMs);
     window.add(
         new IdEntry(
             receipt.idHash(), receipt.checksum(), nowMs, number, nowMs, IdWindow.JobLoss.NONE));

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -80,12 +81,18 @@ final class DataGroupSplits {
       PartitionReplica replica = partitions.remove(id);
       if (replica != null) {
         moved.add(transfer(replica));
-        state.eventIds().drop(id);
+        state.eventIds().heap().drop(id);
         state.listener().onDrop(id.topicId(), id.partition());
       }
     }
     var sections =
         state.mapComponents(component -> component.split(child, groupCount, partitionIds));
+    for (PartitionId id : partitionIds) {
+      Optional<PartitionReplica> idLog = state.eventIds().logs().remove(id);
+      if (idLog.isPresent()) {
+        moved.add(transfer(idLog.get()));
+      }
+    }
     return new DataGroupCheckpoint(
             child, moved, producers.expired(), SplitCheckpoints.NONE, sections)
         .toBytes();

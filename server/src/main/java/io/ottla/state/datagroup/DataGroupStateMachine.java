@@ -37,6 +37,7 @@ import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.state.webhook.AttemptTable;
+import io.ottla.storage.ids.IdLog;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
@@ -110,7 +111,9 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final SegmentCommands segmentCommands = new SegmentCommands(this, segmentLimit);
   private final DataGroupProducers producers;
   private final DataGroupTransactions transactions;
-  private final EventIdTracker eventIds;
+  private final EventIdTracker heapIds = new EventIdTracker(limits, partitions);
+  private final IdLogs idLogs;
+  private final DataGroupIds eventIds;
   private final DataGroupQueues queues =
       new DataGroupQueues(new QueueTable(limits::get, partitions::size));
   private final CompactionHistories compactions = new CompactionHistories();
@@ -150,10 +153,13 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.disk = disk;
     this.directories = directories;
     this.listener = listener;
-    this.eventIds = new EventIdTracker(limits, partitions);
     this.producers = new DataGroupProducers(partitions.values(), limits);
+    this.opener =
+        new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
+    this.idLogs = new IdLogs(group, disk, opener, partitions.changes());
+    this.eventIds = new DataGroupIds(heapIds, idLogs, partitions);
     this.splits = new DataGroupSplits(this, partitions, producers);
-    this.transactions = new DataGroupTransactions(group, this, producers, appendFences);
+    this.transactions = new DataGroupTransactions(group, this, producers, appendFences, idLogs);
     this.components =
         List.of(
             limits,
@@ -165,11 +171,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             compactions,
             attempts,
             appendFences,
-            erasures);
+            erasures,
+            idLogs);
     this.appender =
         new PartitionAppender(this, producers, eventIds, segmentLimit, appendFences, listener);
-    this.opener =
-        new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
   }
 
   @Override
@@ -180,6 +185,17 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public Optional<PartitionReplica> partition(UUID topicId, int partition) {
     return Optional.ofNullable(find(topicId, partition));
+  }
+
+  /** Returns the partitions, and the hidden ones of the {@link IdLogs}. */
+  public List<PartitionReplica> logs() {
+    return Stream.concat(partitions.values().stream(), idLogs.replicas().stream()).toList();
+  }
+
+  /** Returns one of the {@link #logs}. */
+  public Optional<PartitionReplica> log(PartitionId id) {
+    return Optional.ofNullable(partitions.get(id))
+        .or(() -> idLogs.find(IdLogs.complement(id)).map(IdLogs.OpenLog::replica));
   }
 
   @Override
@@ -236,14 +252,22 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
-  public EventIdTracker eventIds() {
+  public DataGroupIds eventIds() {
     return eventIds;
   }
 
   @Override
   public CommandResult.IdsChecked findEventIds(
-      PartitionId partition, List<Fingerprint> events, long nowMs) {
-    return jobIds().lookUp(partition, events, nowMs);
+      PartitionId partition, List<Fingerprint> events, long nowMs) throws IOException {
+    return new CommandResult.IdsChecked(
+        null,
+        jobIds().findDuplicates(partition, events, nowMs).originals(),
+        eventIds.windowMs(partition, nowMs));
+  }
+
+  @Override
+  public Map<Integer, CommandResult> checkIds(List<DataCommand> commands, long nowMs) {
+    return new IdCheck(jobIds(), commands, nowMs).run();
   }
 
   JobIds jobIds() {
@@ -309,7 +333,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   public List<StateUsage> usage() {
     UsageReport report = new UsageReport();
     producers.reportUsage(report);
-    eventIds.reportUsage(report);
+    heapIds.reportUsage(report);
     segmentLimit.reportUsage(report);
     components.forEach(component -> component.reportUsage(report));
     return report.summarize(StateKind.Scope.DATA_GROUP, limits());
@@ -389,10 +413,12 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       PartitionId id = partitionCheckpoint.metadata().id();
       if (transferredIds.contains(id)) {
         transferred.add(replica);
+      } else if (replica.metadata().isIdLog()) {
+        idLogs.addRestored(replica);
       } else {
         partitions.put(id, replica);
       }
-      partitionCheckpoint.ids().forEach(chunk -> eventIds.restore(id, chunk, Long.MAX_VALUE));
+      partitionCheckpoint.ids().forEach(chunk -> heapIds.restore(id, chunk, Long.MAX_VALUE));
       unmatched.removeIf(directory -> directory.name().equals(replica.directoryName()));
     }
     splits.restore(saved.splitCheckpoints(), transferred);
@@ -417,11 +443,13 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     if (!isPadding(entry.payload())) {
       lastContentIndex = entry.index();
     }
-    eventIds.advanceTo(entry.appendTimeMs());
+    heapIds.advanceTo(entry.appendTimeMs());
+    idLogs.beginEntry(entry);
     queues.table().advanceTo(entry.time());
     for (DataCommand command : commands) {
       results.add(apply(command, entry, results.size()));
     }
+    idLogs.endEntry();
     changes().afterEntry();
     queues.table().scans().takeChanged().forEach(listener::onQueueChange);
     return Collections.unmodifiableList(results);
@@ -444,6 +472,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
               entry.index() << ORDINAL_BITS | ordinal);
       case AppendAt append -> appender.appendAt(append, entry);
       case RestoreIds restore -> appender.restoreIds(restore, entry);
+      case DataCommand.RestoreIdRecords restore -> eventIds.apply(restore);
+      case DataCommand.ExpireIds _ -> eventIds.expire();
       case OfQueue queue -> queues.apply(queue, this);
       case OfTransaction transaction -> transactions.apply(transaction, entry);
       case DataCommand.FencePartitionCount fence -> fences.apply(fence, partitions);
@@ -509,7 +539,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   private CommandResult setLimits(StateLimits newLimits, Entry entry) {
     limits.set(newLimits);
-    eventIds.enforceLimit();
+    heapIds.enforceLimit();
     attempts.table().enforceLimit();
     queues.table().onLimitsChanged();
     transactions.enforceLimits(entry.appendTimeMs());
@@ -522,7 +552,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       return CommandResult.NO_SUCH_PARTITION;
     }
     replica.updateConfig(alter.config());
-    eventIds.onConfigChange();
+    heapIds.onConfigChange();
+    idLogs.onConfigChange(replica);
     changes().afterDefinitionChange();
     return CommandResult.DONE;
   }
@@ -532,11 +563,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       replica.markDropped();
       replica.producers().release();
       replica.kafkaProducers().release();
-      eventIds.drop(replica.metadata().id());
+      heapIds.drop(replica.metadata().id());
+      drop(idLogs.remove(replica.id()).orElse(null));
       components.forEach(component -> component.dropPartition(replica.metadata().id()));
       replica.closeAndMarkDeleted(directories);
       directoriesToDelete.add(replica.directoryName());
-      listener.onDrop(replica.topicId(), replica.partition());
+      if (!replica.metadata().isIdLog()) {
+        listener.onDrop(replica.topicId(), replica.partition());
+      }
     }
     return CommandResult.DONE;
   }
@@ -584,7 +618,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public long obsoleteBytes() {
     return directoriesToDelete.isEmpty()
-        ? partitions().stream().mapToLong(PartitionReplica::obsoleteBytes).sum()
+        ? logs().stream().mapToLong(PartitionReplica::obsoleteBytes).sum()
         : Long.MAX_VALUE;
   }
 
@@ -610,11 +644,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         replica.log().capture(),
         replica.producers().snapshot(),
         replica.kafkaProducers().snapshot(),
-        eventIds.snapshot(replica.metadata().id()));
+        heapIds.snapshot(replica.metadata().id()));
   }
 
   private List<PartitionReplica> partitionsOnDisk() {
-    return Stream.concat(partitions.values().stream(), splits.transferred().stream()).toList();
+    return Stream.concat(logs().stream(), splits.transferred().stream()).toList();
   }
 
   @Override
@@ -635,6 +669,9 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public void close() throws IOException {
+    for (IdLog log : idLogs.all()) {
+      log.close();
+    }
     for (PartitionReplica replica : partitionsOnDisk()) {
       replica.log().close();
     }

@@ -109,8 +109,8 @@ public final class DataGroupTransactions implements StateComponent {
 
   private final DataGroupProducers producers;
   private final AppendFences appendFences;
-  private final DataGroupReceipts receipts = new DataGroupReceipts();
-  private final CommitHistory history = receipts.history();
+  private final DataGroupReceipts receipts;
+  private final CommitHistory history;
   private final ScheduleProgress schedules = new ScheduleProgress();
   private volatile boolean isUsed;
 
@@ -128,7 +128,10 @@ public final class DataGroupTransactions implements StateComponent {
       int group,
       DataGroupStateMachine stateMachine,
       DataGroupProducers producers,
-      AppendFences appendFences) {
+      AppendFences appendFences,
+      IdLogs idLogs) {
+    this.receipts = new DataGroupReceipts(idLogs);
+    this.history = receipts.history();
     this.appendFences = appendFences;
     this.group = group;
     this.stateMachine = stateMachine;

@@ -20,13 +20,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the recent event ids of a data group's partitions, to deduplicate appends.
+ * Keeps the recent event ids of a data group's partitions on the heap, as the commands of feature
+ * level 1 require. At level 2, each window is moved to its partition's {@link IdLogs id log}.
  *
  * <h2>Invariants</h2>
  *
@@ -43,10 +43,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Threads</h2>
  *
- * Modified only by the apply thread. Other threads call the public methods, so all modifications of
- * the windows are synchronized.
+ * Modified only by the apply thread. Other threads look up ids, so all modifications of the windows
+ * are synchronized.
  */
-public final class EventIdTracker {
+final class EventIdTracker {
   static final long WINDOW_MS = IdWindow.MAX_AGE_MS;
 
   /** How long expired ids may linger, so that they are evicted in bulk. */
@@ -98,7 +98,8 @@ public final class EventIdTracker {
   }
 
   /** Returns the original event for each duplicate id, keyed by the id's index in the list. */
-  Map<Integer, IdEntry> findDuplicates(PartitionId partition, List<Fingerprint> events) {
+  synchronized Map<Integer, IdEntry> findDuplicates(
+      PartitionId partition, List<Fingerprint> events) {
     IdWindow window = windows.get(partition);
     Map<Integer, IdEntry> duplicates = new HashMap<>();
     for (int i = 0; window != null && i < events.size(); i++) {
@@ -108,13 +109,6 @@ public final class EventIdTracker {
       }
     }
     return duplicates;
-  }
-
-  /** Looks up ids without appending anything. */
-  synchronized CommandResult.IdsChecked lookUp(
-      PartitionId partition, List<Fingerprint> events, long nowMs) {
-    return new CommandResult.IdsChecked(
-        null, findDuplicates(partition, events), windowMs(partition, nowMs));
   }
 
   /**
@@ -194,15 +188,7 @@ public final class EventIdTracker {
     protectedBytes().add(holderOf(partition), bytesOf(token));
     long offset = batch.baseOffset();
     for (Fingerprint event : token.events()) {
-      add(
-          partition,
-          new IdEntry(
-              event.idHash(),
-              event.checksum(),
-              event.withMark(batch.effectiveTimestamp(Fingerprint.unmarked(event.timestampMs()))),
-              offset++,
-              nowMs,
-              JobLoss.NONE));
+      add(partition, event.toEntry(offset++, batch.effectiveTimestamp(event.timestampMs()), nowMs));
     }
     enforceLimit();
   }
@@ -344,25 +330,22 @@ public final class EventIdTracker {
    * Returns the effective deduplication window: the partition retains all ids strictly younger than
    * this.
    */
-  long windowMs(PartitionId partition, long nowMs) {
+  synchronized long windowMs(PartitionId partition, long nowMs) {
     IdWindow window = windows.get(partition);
-    return window == null ? WINDOW_MS : Math.clamp(nowMs - window.evictedUpToMs(), 0, WINDOW_MS);
+    if (window != null) {
+      return Math.clamp(nowMs - window.evictedUpToMs(), 0, WINDOW_MS);
+    }
+    PartitionReplica replica = partitions.get(partition);
+    return replica == null ? WINDOW_MS : Math.max(WINDOW_MS, replica.config().minIdWindowMs());
   }
 
-  /**
-   * Returns the shortest {@link #windowMs} among the partitions of some topics, or 24 hours if they
-   * have no ids.
-   */
-  public synchronized long shortestWindowMs(Predicate<UUID> isIncludedTopic, long nowMs) {
-    return windows.keySet().stream()
-        .filter(partition -> isIncludedTopic.test(partition.topicId()))
-        .mapToLong(partition -> windowMs(partition, nowMs))
-        .min()
-        .orElse(WINDOW_MS);
+  /** Returns the partitions that have ids. */
+  synchronized List<PartitionId> partitions() {
+    return List.copyOf(windows.keySet());
   }
 
   /** Returns, in chunks, a snapshot of the partition's ids. */
-  public synchronized List<IdWindow.Snapshot> snapshot(PartitionId partition) {
+  synchronized List<IdWindow.Snapshot> snapshot(PartitionId partition) {
     IdWindow window = windows.get(partition);
     return window == null ? List.of() : window.snapshot().chunksBelow(Long.MAX_VALUE);
   }

@@ -8,6 +8,7 @@ import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,48 +26,48 @@ import java.util.Map;
  *       has both jobs unfinished.
  * </ul>
  *
- * <p>Any thread may call {@link #lookUp}. The other methods are for the apply thread.
+ * <p>Any thread may call {@link #findDuplicates}. The other methods are for the apply thread.
  */
-record JobIds(EventIdTracker ids, QueueTable queues) {
+record JobIds(DataGroupIds ids, QueueTable queues) {
   /** Marks the ids of the jobs that a command is about to discard. */
-  void beforeCommand(QueueKey key, QueueCommand command, long stableOffset) {
+  void beforeCommand(QueueKey key, QueueCommand command, long stableOffset) throws IOException {
     markDiscardedOrExpired(key, queues.jobsRemovedBy(key, command, stableOffset));
   }
 
-  void afterCancellation(QueueKey key, long offset) {
+  void afterCancellation(QueueKey key, long offset) throws IOException {
     ids.markJobLoss(partitionOf(key), offset, offset + 1, JobLoss.CANCELLED);
   }
 
   /** Marks the ids of the events in {@code [first, end)}, which are lost. */
-  void onEventLoss(PartitionId partition, long first, long end) {
+  void onEventLoss(PartitionId partition, long first, long end) throws IOException {
     ids.markJobLoss(partition, first, end, JobLoss.EVENT_LOST);
   }
 
   /** Marks the ids of the jobs in {@code [first, end)}, whose events are about to be deleted. */
-  void beforeTrim(PartitionId partition, long first, long end) {
-    // Retention usually deletes only events that are older than all ids.
-    if (ids.hasIdWithin(partition, first, end)) {
+  void beforeTrim(PartitionId partition, long first, long end) throws IOException {
+    if (ids.mayHaveIdWithin(partition, first, end)) {
       markDiscardedOrExpired(
           keyOf(partition), queues.partitionJobs().within(keyOf(partition), first, end));
     }
   }
 
-  private void markDiscardedOrExpired(QueueKey key, List<DeliveryRange> jobs) {
+  private void markDiscardedOrExpired(QueueKey key, List<DeliveryRange> jobs) throws IOException {
     for (DeliveryRange range : jobs) {
       ids.markJobLoss(partitionOf(key), range.first(), range.end(), JobLoss.DISCARDED_OR_EXPIRED);
     }
   }
 
-  /** Returns the original event for each id that cannot be appended, by index in the list. */
-  Map<Integer, IdEntry> findDuplicates(PartitionId partition, List<Fingerprint> events) {
-    return withoutReplaceable(partition, events, ids.findDuplicates(partition, events));
+  /** Finds the original event of each id that cannot be appended. Blocks for the disk. */
+  StoredIds.Lookup findDuplicates(PartitionId partition, List<Fingerprint> events, long nowMs)
+      throws IOException {
+    StoredIds.Lookup found = ids.find(partition, events, nowMs);
+    return new StoredIds.Lookup(
+        withoutReplaceable(partition, events, found.originals()), found.recordCount());
   }
 
-  /** Like {@link #findDuplicates}, for any thread. */
-  CommandResult.IdsChecked lookUp(PartitionId partition, List<Fingerprint> events, long nowMs) {
-    CommandResult.IdsChecked found = ids.lookUp(partition, events, nowMs);
-    return new CommandResult.IdsChecked(
-        null, withoutReplaceable(partition, events, found.duplicates()), found.windowMs());
+  /** Like {@link #findDuplicates}, for a partition without an id log. */
+  Map<Integer, IdEntry> findOnHeap(PartitionId partition, List<Fingerprint> events) {
+    return withoutReplaceable(partition, events, ids.heap().findDuplicates(partition, events));
   }
 
   /**
@@ -81,20 +82,13 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
     duplicates.forEach((index, original) -> {
       boolean replacesJob =
           original.jobLoss() == JobLoss.CANCELLED
-              && !isRetry(partition, events.get(index), original)
+              && !events.get(index).isRetryOf(original)
               && !queues.partitionJobs().isUnfinished(keyOf(partition), original.offset());
       if (!replacesJob && original.jobLoss() != JobLoss.EVENT_LOST) {
         remaining.put(index, original);
       }
     });
     return remaining;
-  }
-
-  /** The commands of feature level 1 must keep their results. */
-  private boolean isRetry(PartitionId partition, Fingerprint event, IdEntry original) {
-    return event.isRetryOf(original)
-        || (event.shortlyPrecedes(original)
-            && queues.partitionJobs().hasUpgradedQueue(keyOf(partition)));
   }
 
   private static PartitionId partitionOf(QueueKey key) {

@@ -17,6 +17,7 @@ import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.QueueView;
 import io.ottla.state.webhook.AttemptTable;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +47,8 @@ public interface LeaderReplica {
    */
   LongStream producerIds();
 
-  /** Returns the deduplication windows of the partitions. */
-  EventIdTracker eventIds();
+  /** Returns the event ids of the partitions. */
+  DataGroupIds eventIds();
 
   /** Returns a partition's compaction history, which is empty if the partition is unknown. */
   CompactionHistory compactionHistory(PartitionId partition);
@@ -59,8 +60,16 @@ public interface LeaderReplica {
   int partitionCountFence(PartitionId partition);
 
   /** Looks up event ids in a partition's deduplication window, without appending anything. */
-  CommandResult.IdsChecked findEventIds(
-      PartitionId partition, List<Fingerprint> events, long nowMs);
+  CommandResult.IdsChecked findEventIds(PartitionId partition, List<Fingerprint> events, long nowMs)
+      throws IOException;
+
+  /**
+   * Looks up the event ids of a proposal, just before it is submitted. Blocks for the disk.
+   *
+   * @param commands is modified: each append with ids is either marked as checked, or replaced
+   * @return by index, the results of the replaced appends. They hold once the proposal is applied
+   */
+  Map<Integer, CommandResult> checkIds(List<DataCommand> commands, long nowMs);
 
   /** Returns a reader with {@code read_committed} isolation. */
   PartitionReader reader();

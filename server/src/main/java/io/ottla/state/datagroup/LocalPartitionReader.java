@@ -163,7 +163,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   @Override
   public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition position)
       throws IOException {
-    PartitionReplica replica = stateMachine.find(topicId, partition);
+    PartitionReplica replica = stateMachine.log(new PartitionId(topicId, partition)).orElse(null);
     return replica == null ? Optional.empty() : replica.log().repair().batchAt(position);
   }
 

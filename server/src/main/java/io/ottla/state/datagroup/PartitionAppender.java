@@ -43,7 +43,7 @@ import java.util.Set;
 final class PartitionAppender {
   private final DataGroupStateMachine state;
   private final DataGroupProducers producers;
-  private final EventIdTracker eventIds;
+  private final DataGroupIds ids;
   private final SegmentLimit segmentLimit;
   private final AppendFences fences;
   private final PartitionListener listener;
@@ -51,13 +51,13 @@ final class PartitionAppender {
   PartitionAppender(
       DataGroupStateMachine state,
       DataGroupProducers producers,
-      EventIdTracker eventIds,
+      DataGroupIds ids,
       SegmentLimit segmentLimit,
       AppendFences fences,
       PartitionListener listener) {
     this.state = state;
     this.producers = producers;
-    this.eventIds = eventIds;
+    this.ids = ids;
     this.segmentLimit = segmentLimit;
     this.fences = fences;
     this.listener = listener;
@@ -111,35 +111,57 @@ final class PartitionAppender {
     if (error.isPresent()) {
       return error.get();
     }
-    if (!(append.dedupToken().orElse(null) instanceof IdDedupToken token)) {
-      return write(replica, append, batch, entry);
+    return append.dedupToken().orElse(null) instanceof IdDedupToken token
+        ? appendWithIds(replica, append, token, batch, overLimit, entry)
+        : write(replica, append, batch, entry);
+  }
+
+  /** Appends a batch unless one of its ids is known. A duplicate is reported even over a limit. */
+  private CommandResult appendWithIds(
+      PartitionReplica replica,
+      Append append,
+      IdDedupToken token,
+      RecordBatch batch,
+      Optional<CommandResult> overLimit,
+      Entry entry)
+      throws IOException {
+    PartitionId partition = replica.id();
+    long nowMs = entry.appendTimeMs();
+    boolean isForLog = ids.isForLog(partition, token);
+    if (isForLog && !ids.isChecked(replica, token)) {
+      return CommandResult.IDS_CHANGED;
     }
-    PartitionId partition = replica.metadata().id();
     Map<Integer, IdWindow.IdEntry> duplicates =
-        state.jobIds().findDuplicates(partition, token.events());
-    CommandResult.Appended appended = null;
-    if (duplicates.isEmpty()) {
-      if (token.partitionCount() < fence) {
-        return CommandResult.STALE_PARTITION_COUNT;
-      }
-      overLimit =
-          overLimit.or(
-              () -> eventIds.checkLimit(partition, token).map(CommandResult.OverLimit::new));
-      if (overLimit.isPresent()) {
-        return overLimit.get();
-      }
-      appended = write(replica, append, batch, entry);
-      eventIds.recordAppend(partition, token, appended, entry.appendTimeMs());
+        isForLog ? Map.of() : state.jobIds().findOnHeap(partition, token.events());
+    if (!duplicates.isEmpty()) {
+      return new CommandResult.IdsChecked(null, duplicates, ids.windowMs(partition, nowMs));
     }
-    return new CommandResult.IdsChecked(
-        appended, duplicates, eventIds.windowMs(partition, entry.appendTimeMs()));
+    if (token.partitionCount() < state.partitionCountFence(partition)) {
+      return CommandResult.STALE_PARTITION_COUNT;
+    }
+    Optional<CommandResult> error =
+        isForLog
+            ? overLimit
+            : overLimit.or(
+                () -> ids.heap().checkLimit(partition, token).map(CommandResult.OverLimit::new));
+    if (error.isPresent()) {
+      return error.get();
+    }
+
+    CommandResult.Appended appended = write(replica, append, batch, entry);
+    if (isForLog) {
+      ids.recordAppend(partition, token, appended);
+    } else {
+      ids.heap().recordAppend(partition, token, appended, nowMs);
+    }
+    return new CommandResult.IdsChecked(appended, duplicates, ids.windowMs(partition, nowMs));
   }
 
   /**
    * Makes sure that no retry of the lost events at the offsets {@code [first, end)} is reported as
    * a duplicate. A retry still does not bring back an event that had been deleted.
    */
-  void forgetAppends(PartitionReplica replica, long first, long end) {
+  void forgetAppends(PartitionReplica replica, long first, long end) throws IOException {
     long firstRetained = Math.max(first, replica.startOffset());
     if (firstRetained < end) {
       state.jobIds().onEventLoss(replica.metadata().id(), firstRetained, end);
@@ -311,7 +333,7 @@ final class PartitionAppender {
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    eventIds.restoreFromBackup(replica.metadata().id(), restore.ids(), entry.appendTimeMs());
+    ids.heap().restoreFromBackup(replica.metadata().id(), restore.ids(), entry.appendTimeMs());
     return CommandResult.DONE;
   }
 }

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <pre>{@code
  * topics/liked-0/                        plain name
+ * topics/liked-0.ids/                    its id log, which is named in the same ways
  * topics/liked-0.<topic uuid>/           qualified name, used if the plain name was taken
  * topics/liked-0.<topic uuid>.deleted/   dropped; deleted after a checkpoint that omits it
  * }</pre>
@@ -325,15 +326,18 @@ public final class PartitionDirectories {
   }
 
   private static String plainName(PartitionMetadata metadata) {
-    return metadata.topicName() + "-" + metadata.partition();
+    return nameEndingIn(metadata, "");
   }
 
-  /**
-   * Returns a name that includes the topic id. The topic name is truncated to fit the file name
-   * length limit.
-   */
+  /** Returns a name that includes the topic id. */
   private static String qualifiedName(PartitionMetadata metadata, String suffix) {
-    String tail = "-" + metadata.partition() + "." + metadata.topicId() + suffix;
+    return nameEndingIn(metadata, "." + metadata.topicId() + suffix);
+  }
+
+  /** Truncates the topic name to fit the file name length limit. */
+  private static String nameEndingIn(PartitionMetadata metadata, String suffix) {
+    int number = metadata.partition();
+    String tail = (metadata.isIdLog() ? "-" + ~number + ".ids" : "-" + number) + suffix;
     String topic = metadata.topicName();
     int maxTopicLength = MAX_NAME_BYTES - tail.length();
     return topic.substring(0, Math.min(topic.length(), maxTopicLength)) + tail;

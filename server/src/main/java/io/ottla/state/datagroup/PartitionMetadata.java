@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
  * version: 0
  * topic_id: o3gNHkH2SkK8Qm8NjsbBqA       16 bytes, base64url without padding
  * group: 2                               the data group
- * partition: 0
+ * partition: 0                           -1 for its id log, -2 for that of partition 1
  * topic: liked
  * incarnation: 308740096                 increases if the partition is dropped and recreated
  * crc32c: 0a1b2c3d                       CRC-32C of all bytes before this line
@@ -51,6 +51,11 @@ public record PartitionMetadata(
 
   PartitionId id() {
     return new PartitionId(topicId, partition);
+  }
+
+  /** Returns whether this is the {@linkplain IdLogs id log} of the partition {@code ~partition}. */
+  public boolean isIdLog() {
+    return partition < 0;
   }
 
   PartitionMetadata withGroup(int newGroup) {

@@ -98,6 +98,13 @@ public final class PartitionReplica {
     return metadata.partition();
   }
 
+  /** Returns a phrase that names the partition or id log, for messages. */
+  public String describe() {
+    return metadata.isIdLog()
+        ? "the id log " + directoryName
+        : "partition %s of topic %s".formatted(partition(), topicName());
+  }
+
   /** Returns the partition's configuration. */
   public PartitionConfig config() {
     return config;

@@ -7,6 +7,7 @@ import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.storage.ids.IdLog;
 import io.ottla.storage.segment.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -122,6 +123,11 @@ public record SplitCheckpoints(
       for (LogFile file : partition.log().linkInto(disk, linker, directory, target.path(name))) {
         files.add(
             new PinnedFile(target.relativePath(name).resolve(file.path()), file.lengthBytes()));
+      }
+      Path index = target.path(name).resolve(IdLog.INDEX_DIRECTORY);
+      for (Path file : disk.list(directory.resolve(IdLog.INDEX_DIRECTORY))) {
+        disk.createDirectories(index);
+        linker.link(file, index.resolve(file.getFileName()));
       }
       if (!parentMetadata.matchesFileIn(disk, directory)) {
         throw new IOException("directory now belongs to another partition: " + directory);

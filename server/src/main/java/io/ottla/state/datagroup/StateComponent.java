@@ -21,6 +21,7 @@ sealed interface StateComponent
         DataGroupQueues,
         DataGroupReceipts,
         DataGroupTransactions,
+        IdLogs,
         PartitionCountFences,
         CompactionHistories {
   /**
@@ -36,7 +37,9 @@ sealed interface StateComponent
     COMPACTION_HISTORIES,
     WEBHOOK_ATTEMPTS,
     APPEND_FENCES,
-    ERASURES
+    ERASURES,
+    /** Feature level 1 lacks it, so an empty section is left out. */
+    ID_LOGS
   }
 
   Tag tag();

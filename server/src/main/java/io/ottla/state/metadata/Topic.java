@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  *     oldest first. An event was first published to the first origin whose end offset exceeds the
  *     event's offset, or else to this topic
  * @param expansions the most recent increases of the partition count, oldest first: the last
- *     {@value #MAX_EXPANSIONS}, and those that were then within the minimum deduplication window
+ *     {@value #MAX_EXPANSIONS}, and those that were then within {@link TopicConfig#heapIdWindowMs}
  * @param precedence a copy of the deployment's {@link TopicClaims} to the name when the topic was
  *     created. It is read only if the deployment has no entry, as after the loss of all disks
  */
@@ -94,7 +94,7 @@ public record Topic(
       updated.add(new TopicExpansion(partitions(), nowMs));
     }
     while (updated.size() > MAX_EXPANSIONS
-        && updated.getFirst().timeMs() < nowMs - newConfig.minIdWindowMs()) {
+        && updated.getFirst().timeMs() < nowMs - newConfig.heapIdWindowMs()) {
       updated.removeFirst();
     }
     return new Topic(id, name, groups, newConfig, createdAtMs, origins, updated, precedence);
@@ -115,16 +115,28 @@ public record Topic(
   }
 
   /**
-   * Returns the age in milliseconds up to which the partition of an id can be found, because the
-   * partition count of its time is still recorded. It is at most 24 hours.
+   * Returns every partition count that the topic may have had after a time in epoch milliseconds.
+   * If some are no longer recorded, these are all smaller counts.
+   */
+  public List<Integer> possibleCountsAfter(long timeMs) {
+    List<Integer> counts = partitionCountsAfter(timeMs);
+    if (counts.size() > Math.max(MAX_EXPANSIONS, expansions.size())) {
+      IntStream.range(1, counts.getLast()).forEach(counts::add);
+    }
+    return counts;
+  }
+
+  /**
+   * Returns the age in milliseconds up to which feature level 1 finds the partition of an id,
+   * because the partition count of its time is still recorded. It is at most 24 hours.
    */
   public long maxIdWindowMs(long nowMs) {
     return expansions.size() < MAX_EXPANSIONS
-        ? TopicConfig.MAX_ID_WINDOW_MS
+        ? TopicConfig.MAX_HEAP_ID_WINDOW_MS
         : Math.clamp(
             nowMs - expansions.getFirst().timeMs(),
-            config.minIdWindowMs(),
-            TopicConfig.MAX_ID_WINDOW_MS);
+            config.heapIdWindowMs(),
+            TopicConfig.MAX_HEAP_ID_WINDOW_MS);
   }
 
   /** Returns the number of partitions. */

@@ -1,28 +1,43 @@
 package io.ottla.state.producer;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.platform.codec.BinaryCodec;
 import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.platform.codec.Kind;
+import io.ottla.platform.json.JsonMappers;
+import io.ottla.state.producer.IdWindow.JobLoss;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Deduplicates a batch by its event ids. The batch is appended only if none of them is in the
- * partition's {@link IdWindow}. Immutable.
+ * Deduplicates a batch by its event ids. The batch is appended only if the partition knows none of
+ * them. Immutable.
  *
  * <pre>{@code
- * int count | count × (long idHash | long checksum | long timestampMs)   big-endian
- * | int partitionCount
+ * level 1   int count | count × event | int partitionCount                       big-endian
+ * level 2   int ~count | count × (event | int hashExtension) | int partitionCount
+ *           | long checkedCount
+ * event     long idHash | long checksum | long timestampMs
  * }</pre>
  *
  * @param events one fingerprint per record in the batch, without duplicate ids
  * @param partitionCount the topic's partition count when the partition was selected
+ * @param checkedCount the number of records that the partition's id log had when the leader found
+ *     none of the ids in it; or {@link #UNCHECKED} or {@link #ON_HEAP}
  */
 @Kind(5)
-public record IdDedupToken(List<Fingerprint> events, int partitionCount) implements DedupToken {
+public record IdDedupToken(List<Fingerprint> events, int partitionCount, long checkedCount)
+    implements DedupToken {
+  /** The leader has yet to look up the ids. Requires feature level 2. */
+  public static final long UNCHECKED = -1;
+
+  /** Each replica looks up the ids in an {@link IdWindow}, as at feature level 1. */
+  public static final long ON_HEAP = -2;
+
   /** Hand-written, because it has an element for each event. */
   public static final BinaryCodec<IdDedupToken> CODEC =
       BinaryCodec.of(
@@ -32,23 +47,37 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
 
   private static final int EVENT_BYTES = 3 * Long.BYTES;
 
+  /** Creates a token of feature level 1. */
+  public IdDedupToken(List<Fingerprint> events, int partitionCount) {
+    this(events, partitionCount, ON_HEAP);
+  }
+
   /**
    * Identifies an event for deduplication.
    *
-   * @param idHash 64 bits of the id's SHA-256 hash, or {@link #NO_ID}
+   * @param idHash see {@link IdHash#high}; {@link #NO_ID} if the event has no id
    * @param checksum the checksum of the event's id, key and value
    * @param timestampMs the record timestamp, which tells a retry from an event that replaces a
    *     cancelled job. If negative, it has a {@linkplain #marked mark} for that
+   * @param hashExtension see {@link IdHash#extension}
    */
-  public record Fingerprint(long idHash, long checksum, long timestampMs) {
+  public record Fingerprint(
+      long idHash,
+      long checksum,
+      long timestampMs,
+      @JsonInclude(Include.NON_DEFAULT)
+          @JacksonInject(value = JsonMappers.ZERO_IF_ABSENT, useInput = OptBoolean.TRUE)
+          int hashExtension) {
     /** The hash of an event without an id. */
     public static final long NO_ID = 0;
 
-    /** More than the deadline of the libraries' retries. */
-    private static final long MAX_RETRY_DELAY_MS = 300_000;
-
     private static final int TIME_BITS = 43;
     private static final long TIME_MASK = (1L << TIME_BITS) - 1;
+
+    /** Creates a fingerprint of feature level 1. */
+    public Fingerprint(long idHash, long checksum, long timestampMs) {
+      this(idHash, checksum, timestampMs, IdHash.NO_EXTENSION);
+    }
 
     /**
      * Returns a timestamp with a mark, for an event whose retry is stored under another timestamp.
@@ -68,7 +97,7 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
     }
 
     /** Returns the timestamp of an {@link IdWindow.IdEntry}, given that of its stored record. */
-    public long withMark(long storedMs) {
+    private long withMark(long storedMs) {
       return timestampMs < 0 ? marked(storedMs, timestampMs >> TIME_BITS) : storedMs;
     }
 
@@ -79,64 +108,51 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
           : timestampMs == original.timestampMs();
     }
 
-    /**
-     * Returns whether the client created this event shortly before another one. It may then be the
-     * late retry of an event that the other one has replaced.
-     */
-    public boolean shortlyPrecedes(IdWindow.IdEntry original) {
-      long leadMs = clientTimeMs(original.timestampMs()) - unmarked(timestampMs);
-      return leadMs > 0 && leadMs <= MAX_RETRY_DELAY_MS;
-    }
-
-    /**
-     * Returns the time that a mark stands for, which is near the stored one. Mark 0 stands for
-     * none.
-     */
-    private static long clientTimeMs(long timestampMs) {
-      if (timestampMs >= 0) {
-        return timestampMs;
-      }
-      int unusedBits = TIME_BITS + 1;
-      long mark = timestampMs >> TIME_BITS;
-      long storedMs = unmarked(timestampMs);
-      long skewMs = ((mark - storedMs) << unusedBits) >> unusedBits;
-      return timestampMs == marked(storedMs, /* mark= */ 0) ? 0 : storedMs + skewMs;
-    }
-
-    /** Returns the hash of an id, which is never {@link #NO_ID}. */
-    public static long hashOf(byte[] id) {
-      try {
-        long hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(id)).getLong();
-        return hash == NO_ID ? ~hash : hash;
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every Java platform provides SHA-256", e);
-      }
+    /** Returns the entry of this event, once it has been appended. */
+    public IdWindow.IdEntry toEntry(long offset, long storedTimestampMs, long appendTimeMs) {
+      return new IdWindow.IdEntry(
+          idHash, checksum, withMark(storedTimestampMs), offset, appendTimeMs, JobLoss.NONE);
     }
   }
 
   /** Returns the number of bytes that {@link #writeTo} writes. */
   public int sizeBytes() {
-    return 2 * Integer.BYTES + events.size() * EVENT_BYTES;
+    int extraBytes = checkedCount == ON_HEAP ? 0 : Long.BYTES + events.size() * Integer.BYTES;
+    return 2 * Integer.BYTES + events.size() * EVENT_BYTES + extraBytes;
   }
 
   private void writeTo(ByteBuffer out) {
-    out.putInt(events.size());
+    boolean isExtended = checkedCount != ON_HEAP;
+    out.putInt(isExtended ? ~events.size() : events.size());
     for (Fingerprint event : events) {
       out.putLong(event.idHash()).putLong(event.checksum()).putLong(event.timestampMs());
+      if (isExtended) {
+        out.putInt(event.hashExtension());
+      }
     }
     out.putInt(partitionCount);
+    if (isExtended) {
+      out.putLong(checkedCount);
+    }
   }
 
   private static IdDedupToken readFrom(ByteBuffer in) throws CorruptEntryException {
-
-    int count = in.getInt();
-    if (count < 0 || count > in.remaining() / EVENT_BYTES) {
+    int header = in.getInt();
+    boolean isExtended = header < 0;
+    int count = isExtended ? ~header : header;
+    if (count > in.remaining() / EVENT_BYTES) {
       throw new CorruptEntryException("invalid event id count: count=" + count);
     }
+
     List<Fingerprint> events = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      events.add(new Fingerprint(in.getLong(), in.getLong(), in.getLong()));
+      events.add(
+          new Fingerprint(
+              in.getLong(),
+              in.getLong(),
+              in.getLong(),
+              isExtended ? in.getInt() : IdHash.NO_EXTENSION));
     }
-    return new IdDedupToken(events, in.getInt());
+    return new IdDedupToken(events, in.getInt(), isExtended ? in.getLong() : ON_HEAP);
   }
 }

@@ -14,8 +14,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deduplication window of one partition: its recent event ids in append order, indexed by a
- * hash table. Not thread-safe.
+ * Recent ids on the heap, in append order and indexed by a hash table. It holds the receipts of
+ * transactions, and at feature level 1 the event ids of a partition. Not thread-safe.
  *
  * <h2>Format in checkpoints and journal entries</h2>
  *
@@ -39,7 +39,7 @@ public final class IdWindow {
   public static final int HEAP_BYTES_PER_ID = 50;
 
   /** How long ids are retained if memory allows: 24 hours. */
-  public static final long MAX_AGE_MS = TopicConfig.MAX_ID_WINDOW_MS;
+  public static final long MAX_AGE_MS = TopicConfig.MAX_HEAP_ID_WINDOW_MS;
 
   private static final int ID_BYTES = 5 * Long.BYTES;
   private static final int IDS_PER_BLOCK = 16;
@@ -74,6 +74,26 @@ public final class IdWindow {
     EVENT_LOST;
 
     private static final List<JobLoss> BY_CODE = List.of(values());
+
+    /** Returns the result of a further loss. That of an event changes nothing for a removed job. */
+    public JobLoss followedBy(JobLoss later) {
+      return later == EVENT_LOST && this != NONE ? this : later;
+    }
+
+    /** Returns an offset with this loss in its two highest bits. */
+    public long packWith(long offset) {
+      return offset | (long) BY_CODE.indexOf(this) << OFFSET_BITS;
+    }
+
+    /** Returns the loss in a result of {@link #packWith}. */
+    public static JobLoss of(long packed) {
+      return BY_CODE.get((int) (packed >>> OFFSET_BITS));
+    }
+
+    /** Returns the offset in a result of {@link #packWith}. */
+    public static long offsetOf(long packed) {
+      return packed & ((1L << OFFSET_BITS) - 1);
+    }
   }
 
   /**
@@ -88,7 +108,7 @@ public final class IdWindow {
       long offset,
       long appendTimeMs,
       JobLoss jobLoss) {
-    private IdEntry withJobLoss(JobLoss loss) {
+    public IdEntry withJobLoss(JobLoss loss) {
       return new IdEntry(idHash, checksum, timestampMs, offset, appendTimeMs, loss);
     }
 
@@ -99,21 +119,20 @@ public final class IdWindow {
     private static IdEntry readAt(ByteBuffer in, int index) {
       int position = index * ID_BYTES;
       long offsetAndLoss = in.getLong(position + 24);
-      int lossCode = (int) (offsetAndLoss >>> OFFSET_BITS);
       return new IdEntry(
           in.getLong(position),
           in.getLong(position + 8),
           in.getLong(position + 16),
-          offsetAndLoss & ((1L << OFFSET_BITS) - 1),
+          JobLoss.offsetOf(offsetAndLoss),
           in.getLong(position + 32),
-          JobLoss.BY_CODE.get(lossCode));
+          JobLoss.of(offsetAndLoss));
     }
 
     private void writeTo(ByteBuffer out) {
       out.putLong(idHash)
           .putLong(checksum)
           .putLong(timestampMs)
-          .putLong(offset | (long) JobLoss.BY_CODE.indexOf(jobLoss) << OFFSET_BITS)
+          .putLong(jobLoss.packWith(offset))
           .putLong(appendTimeMs);
     }
   }
@@ -205,14 +224,11 @@ public final class IdWindow {
     return low;
   }
 
-  /**
-   * Records what became of the jobs of the ids at the offsets {@code [first, end)}. The loss of an
-   * event changes nothing if its job had been removed before.
-   */
+  /** Records what became of the jobs of the ids at the offsets {@code [first, end)}. */
   public void markJobLoss(long first, long end, JobLoss loss) {
     for (int index = indexFrom(first); index < size && get(index).offset() < end; index++) {
       JobLoss before = get(index).jobLoss();
-      if (before != loss && (loss != JobLoss.EVENT_LOST || before == JobLoss.NONE)) {
+      if (before.followedBy(loss) != before) {
         int position = firstIndex + index;
         byte[] block = blocks.get(position / IDS_PER_BLOCK).clone();
         get(index)

@@ -141,16 +141,6 @@ public final class PartitionJobs {
     }
   }
 
-  /**
-   * Returns whether a key's partition has a queue that is not {@linkplain QueueState#isLegacy
-   * legacy}.
-   */
-  public boolean hasUpgradedQueue(QueueKey key) {
-    synchronized (table) {
-      return key.statesInPartition(states).values().stream().anyMatch(state -> !state.isLegacy);
-    }
-  }
-
   /** Returns whether a queue of a key's partition has yet to finish the event at an offset. */
   public boolean isUnfinished(QueueKey key, long offset) {
     synchronized (table) {

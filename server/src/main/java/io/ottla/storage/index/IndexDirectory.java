@@ -4,31 +4,37 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.storage.index.IndexFile.CorruptFileException;
 import io.ottla.storage.index.IndexFile.Header;
 import io.ottla.storage.index.IndexFile.LogVersion;
+import io.ottla.storage.index.IndexFile.SortedEntries;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.PrimitiveIterator;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The index of one field of one partition: {@link IndexFile}s for disjoint ranges of offsets, with
- * any gaps between them. It keeps nothing in memory.
+ * The index of one log: {@link IndexFile}s for disjoint ranges of offsets, with any gaps between
+ * them. It keeps nothing in memory.
  *
  * <h2>On disk</h2>
  *
  * <pre>{@code
  * 0-524288.keys        the offsets from 0 up to, but excluding, 524288
  * 524288-530000.keys
- * partial              a file that is being written
+ * 530000.partial       a file that is being written
  * }</pre>
  *
  * <h2>Invariant</h2>
@@ -42,8 +48,8 @@ import org.slf4j.LoggerFactory;
  *
  * <h2>Failure</h2>
  *
- * A corrupt file is deleted by whoever reads it, which leaves a gap. A crash during a merge leaves
- * overlapping files, of which the largest is used.
+ * A corrupt file is deleted by whoever reads it, with those that it was being merged with, which
+ * leaves a gap. A crash during a merge leaves overlapping files, of which the largest is used.
  */
 public final class IndexDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(IndexDirectory.class);
@@ -196,9 +202,9 @@ public final class IndexDirectory {
   private void deleteCorrupt(Path path, CorruptFileException cause) {
     try {
       disk.delete(path);
-      LOG.info("deleted a corrupt key index: file={} reason={}", path, cause.getMessage());
+      LOG.info("deleted a corrupt index: file={} reason={}", path, cause.getMessage());
     } catch (IOException e) {
-      LOG.warn("cannot delete a corrupt key index: file={} reason={}", path, e.toString());
+      LOG.warn("cannot delete a corrupt index: file={} reason={}", path, e.toString());
     }
   }
 
@@ -243,50 +249,126 @@ public final class IndexDirectory {
       long logBytes,
       LogVersion version)
       throws IOException {
-    List<Header> merged = new ArrayList<>();
-    while (!preceding.isEmpty() && canMerge(preceding.getLast(), entries, nextOffset, version)) {
-      merged.add(preceding.removeLast());
-      load(merged.getLast(), entries);
-    }
-    var header =
+    var added =
         new Header(
             entries.baseOffset(),
             nextOffset,
             entries.count(),
-            logBytes + merged.stream().mapToLong(Header::logBytes).sum(),
+            logBytes,
             entries.function(),
-            version);
-    Path partial = directory.resolve("partial");
-    disk.createDirectories(directory);
-    disk.delete(partial);
-    IndexFile.write(disk, partial, header, entries.sort());
-    disk.rename(partial, pathOf(header));
-    preceding.add(header);
-    for (Header input : merged) {
-      disk.delete(pathOf(input));
+            version,
+            /* hasFilter= */ false);
+    List<Header> inputs =
+        mergeable(preceding, added, IndexEntries.MAX_ENTRIES, IndexEntries.MAX_OFFSETS);
+    Header merged = write(inputs, added, entries.sort(), () -> false);
+    for (Header input : inputs) {
+      delete(input);
     }
+    preceding.removeAll(inputs);
+    preceding.add(merged);
   }
 
-  private static boolean canMerge(
-      Header previous, IndexEntries entries, long nextOffset, LogVersion version) {
-    return previous.nextOffset() == entries.baseOffset()
-        && previous.function().equals(entries.function())
-        && previous.version().erasureCount() == version.erasureCount()
-        && previous.entryCount() <= 2 * entries.count()
-        && previous.entryCount() + entries.count() <= IndexEntries.MAX_ENTRIES
-        && nextOffset - previous.baseOffset() <= IndexEntries.MAX_OFFSETS;
-  }
-
-  private void load(Header header, IndexEntries entries) throws IOException {
-    entries.extendTo(header.baseOffset());
-    try (IndexFile file = IndexFile.open(disk, pathOf(header))) {
-      for (int i = 0; i < header.entryCount(); i++) {
-        entries.append(file.entryAt(i));
+  /** Returns the last of some files in offset order that should be merged with the next one. */
+  public static List<Header> mergeable(
+      List<Header> preceding, Header next, int maxEntries, long maxOffsets) {
+    List<Header> inputs = new ArrayList<>();
+    long baseOffset = next.baseOffset();
+    long count = next.entryCount();
+    for (Header previous : preceding.reversed()) {
+      if (previous.nextOffset() != baseOffset
+          || !previous.function().equals(next.function())
+          || previous.version().erasureCount() != next.version().erasureCount()
+          || previous.entryCount() > 2 * count
+          || previous.entryCount() + count > maxEntries
+          || next.nextOffset() - previous.baseOffset() > maxOffsets) {
+        break;
       }
+      inputs.addFirst(previous);
+      baseOffset = previous.baseOffset();
+      count += previous.entryCount();
+    }
+    return inputs;
+  }
+
+  /**
+   * Writes one file with the entries of adjacent files and of the offsets after them. It needs the
+   * same heap for any size. The inputs remain, unless one is corrupt.
+   *
+   * @param inputs in offset order
+   * @param added describes the offsets after the inputs, of which there may be none
+   * @param entries begins with their entries, sorted
+   * @throws ClosedChannelException if the write is cancelled
+   */
+  public Header write(
+      List<Header> inputs, Header added, long[] entries, BooleanSupplier isCancelled)
+      throws IOException {
+    List<Header> parts = Stream.concat(inputs.stream(), Stream.of(added)).toList();
+    var header =
+        new Header(
+            parts.getFirst().baseOffset(),
+            added.nextOffset(),
+            parts.stream().mapToInt(Header::entryCount).sum(),
+            parts.stream().mapToLong(Header::logBytes).sum(),
+            added.function(),
+            added.version(),
+            added.hasFilter());
+    long offsetShift = added.baseOffset() - header.baseOffset();
+    PrimitiveIterator.OfLong newest = Arrays.stream(entries, 0, added.entryCount()).iterator();
+    Path partial = directory.resolve(header.baseOffset() + ".partial");
+    disk.createDirectories(directory);
+    try {
+      disk.delete(partial);
+      merge(
+          inputs,
+          header,
+          () -> newest.hasNext() ? newest.nextLong() + offsetShift : Long.MAX_VALUE,
+          merged -> IndexFile.write(disk, partial, header, cancellable(merged, isCancelled)));
+      disk.rename(partial, pathOf(header));
+    } finally {
+      disk.delete(partial);
+    }
+    return header;
+  }
+
+  /** Receives the result of a merge. */
+  @FunctionalInterface
+  private interface Output {
+    void write(SortedEntries entries) throws IOException;
+  }
+
+  /** The largest input is the first, so most entries pass through only one or two comparisons. */
+  private void merge(List<Header> inputs, Header result, SortedEntries later, Output output)
+      throws IOException {
+    if (inputs.isEmpty()) {
+      output.write(later);
+      return;
+    }
+    Path path = pathOf(inputs.getLast());
+    try (IndexFile file = IndexFile.open(disk, path)) {
+      SortedEntries merged = MergedEntries.of(file, result.baseOffset(), later);
+      merge(inputs.subList(0, inputs.size() - 1), result, merged, output);
     } catch (CorruptFileException e) {
-      deleteCorrupt(pathOf(header), e);
+      deleteCorrupt(path, e);
       throw e;
     }
+  }
+
+  private static SortedEntries cancellable(SortedEntries entries, BooleanSupplier isCancelled) {
+    return () -> {
+      if (isCancelled.getAsBoolean()) {
+        throw new ClosedChannelException();
+      }
+      return entries.next();
+    };
+  }
+
+  /** Maps a file into memory. The caller must close it. */
+  public IndexFile map(Header header) throws IOException {
+    return IndexFile.map(disk, pathOf(header));
+  }
+
+  public void delete(Header header) throws IOException {
+    disk.delete(pathOf(header));
   }
 
   /** Deletes the directory with all its files. */

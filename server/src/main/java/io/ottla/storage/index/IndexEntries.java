@@ -23,7 +23,7 @@ public final class IndexEntries {
   private static final int INITIAL_ENTRIES = 1024;
 
   private final SipHash function;
-  private long baseOffset;
+  private final long baseOffset;
   private long[] entries = new long[INITIAL_ENTRIES];
   private int count;
 
@@ -54,19 +54,11 @@ public final class IndexEntries {
     }
   }
 
-  void append(long entry) {
+  private void append(long entry) {
     if (count == entries.length) {
       entries = Arrays.copyOf(entries, Math.min(2 * count, MAX_ENTRIES + 1));
     }
     entries[count++] = entry;
-  }
-
-  /** Lowers the base offset, so that the entries of the preceding file can be appended. */
-  void extendTo(long lowerBaseOffset) {
-    for (int i = 0; i < count; i++) {
-      entries[i] += baseOffset - lowerBaseOffset;
-    }
-    baseOffset = lowerBaseOffset;
   }
 
   public boolean isFull() {

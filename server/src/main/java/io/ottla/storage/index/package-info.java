@@ -1,7 +1,7 @@
 /**
- * The files of the key index, which maps the hash of a key or an event id to the offsets that may
- * have it. They are derived from a log, and may be deleted at any time. {@code
- * cluster.maintenance.index} writes them on one thread, and any thread may search them.
+ * Index files, which map a hash to the offsets of a log that may have it. They are derived from the
+ * log, and may be deleted at any time. {@code cluster.maintenance.index} writes those of the key
+ * index on one thread, and any thread may search them. {@code storage.ids} owns those of id logs.
  */
 @NullMarked
 package io.ottla.storage.index;

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PendingTopicsTest {
+  private static final int LEVEL = 1;
   private static final ClusterView VIEW = ClusterView.empty();
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Set<UUID> DIFFERING = Set.of(new UUID(1, 1));
@@ -18,35 +19,40 @@ class PendingTopicsTest {
 
   @BeforeEach
   void runFirstPass() {
-    assertThat(pending.beginPass(VIEW, 1, 0)).isEmpty();
+    assertThat(pending.beginPass(VIEW, 1, LEVEL, 0)).isEmpty();
     pending.completePass(DIFFERING);
   }
 
   @Test
   void topicIsSelectedUntilItMatches() {
-    assertThat(pending.beginPass(VIEW, 1, 1)).contains(DIFFERING);
+    assertThat(pending.beginPass(VIEW, 1, LEVEL, 1)).contains(DIFFERING);
     pending.completePass(Set.of());
 
-    assertThat(pending.beginPass(VIEW, 1, 2)).contains(Set.of());
+    assertThat(pending.beginPass(VIEW, 1, LEVEL, 2)).contains(Set.of());
   }
 
   @Test
   void allTopicsAreSelectedAfterAFailedPass() {
-    assertThat(pending.beginPass(VIEW, 1, 1)).isPresent();
+    assertThat(pending.beginPass(VIEW, 1, LEVEL, 1)).isPresent();
 
-    assertThat(pending.beginPass(VIEW, 1, 2)).isEmpty();
+    assertThat(pending.beginPass(VIEW, 1, LEVEL, 2)).isEmpty();
   }
 
   @Test
   void allTopicsAreSelectedInANewTerm() {
-    assertThat(pending.beginPass(VIEW, 2, 1)).isEmpty();
+    assertThat(pending.beginPass(VIEW, 2, LEVEL, 1)).isEmpty();
   }
 
   @Test
   void frequentPassesDoNotPostponeTheFullPass() {
-    assertThat(pending.beginPass(VIEW, 1, INTERVAL.toNanos() - 1)).isPresent();
+    assertThat(pending.beginPass(VIEW, 1, LEVEL, INTERVAL.toNanos() - 1)).isPresent();
     pending.completePass(Set.of());
 
-    assertThat(pending.beginPass(VIEW, 1, INTERVAL.toNanos())).isEmpty();
+    assertThat(pending.beginPass(VIEW, 1, LEVEL, INTERVAL.toNanos())).isEmpty();
+  }
+
+  @Test
+  void newFeatureLevelComparesAllTopics() {
+    assertThat(pending.beginPass(VIEW, 1, LEVEL + 1, 1)).isEmpty();
   }
 }

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -55,7 +56,7 @@ class EventIdsTest {
 
     String first = publish("{'id':'o-1','value':5,'timestamp':9}").ok(201).toString();
 
-    assertThat(first).endsWith(json("'committed':true,'id_window_ms':86400000}"));
+    assertThat(first).endsWith(json("'committed':true,'id_window_ms':604800000}"));
     assertThat(
             List.of(
                 publish("{'value':5,'id':'o-1','headers':{'try':'2'}}"),
@@ -93,7 +94,7 @@ class EventIdsTest {
     String twoEvents = "{'id':'b','value':2},{'id':'a','value':1}";
     String expected =
         json(
-            "'count':2,'repeated_count':%d,'id_window_ms':86400000,'partitions':{'0':{'first_offset':0,'last_offset':1,'count':2}}}");
+            "'count':2,'repeated_count':%d,'id_window_ms':604800000,'partitions':{'0':{'first_offset':0,'last_offset':1,'count':2}}}");
 
     assertThat(publish(twoEvents.replace("},", "}\n"), NDJSON).ok(201).toString())
         .endsWith(expected.formatted(1));
@@ -182,8 +183,9 @@ class EventIdsTest {
     assertThat(retry.get("partitions")).isEqualTo(first.get("partitions"));
     assertThat(publish("{'id':'later'}").ok(201).has("repeated")).isFalse();
     // The hash and checksum are persisted, so they must not change. The expected bytes for k#0
-    // were computed outside Java.
-    assertThat(contentsAsHex(backup).contains("e15538e7db96db6659086ecf6b34f721")).isTrue();
+    // were computed outside Java. The time is between them.
+    assertThat(contentsAsHex(backup))
+        .containsPattern("e15538e7db96db66a73b3f50.{8}59086ecf6b34f721");
   }
 
   @Test
@@ -271,7 +273,7 @@ class EventIdsTest {
       assertThat(retry.findValues("repeated")).hasSameSizeAs(events);
       assertThat(retry.findValues("partition")).isEqualTo(original.findValues("partition"));
       assertThat(retry.findValues("offset")).isEqualTo(original.findValues("offset"));
-      assertThat(retry.get("id_window_ms").asLong()).isEqualTo(86_400_000);
+      assertThat(retry.get("id_window_ms").asLong()).isEqualTo(604_800_000);
     }
     publish(String.join("\n", events), NDJSON).ok(201);
     for (String event : events.subList(0, 10)) {
@@ -281,14 +283,21 @@ class EventIdsTest {
   }
 
   @Test
-  void idWindowEndsAtTheOldestRecordedExpansion() {
+  void windowIsUnchangedByManyExpansions() {
     createTopic("'partitions':1");
+    String batch =
+        IntStream.range(0, 50)
+            .mapToObj(i -> "{'id':'" + i + "','value':1}")
+            .collect(Collectors.joining(",", "[", "]"));
+    publish(batch).ok(201);
+
     for (int added = 1; added <= Topic.MAX_EXPANSIONS + 1; added++) {
       setPartitions(1 + added);
     }
 
-    assertThat(publish("{'id':'a','value':1}").ok(201).get("id_window_ms").asLong())
-        .isLessThan(86_400_000);
+    JsonNode retry = publish(batch).ok(201);
+    assertThat(retry.get("repeated_count").asInt()).isEqualTo(50);
+    assertThat(retry.get("id_window_ms").asLong()).isEqualTo(604_800_000);
   }
 
   @Test

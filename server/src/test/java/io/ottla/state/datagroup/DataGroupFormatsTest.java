@@ -51,6 +51,7 @@ import io.ottla.state.queue.RestoreState;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
+import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.EventLoss;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.state.transaction.ScheduleProgress;
@@ -70,6 +71,7 @@ import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.webhook.LoggedAttempt;
+import io.ottla.storage.ids.IdRecord;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.log.RetainedOffsets;
@@ -169,6 +171,31 @@ class DataGroupFormatsTest {
   @Test
   void entriesFilesAndCheckpointMatchGoldenFile() throws IOException {
     verify(Golden.named("data-group"), commands());
+  }
+
+  /** Moves ids from the heap, and adds enough for a block, a loss and a key. */
+  private static List<DataCommand> commandsWithIdLogs() {
+    var token = new IdDedupToken(List.of(new IdDedupToken.Fingerprint(7, 8, 500, 9)), 2, 34);
+    ByteBuffer restored = ByteBuffer.allocate(32 * IdRecord.BYTES);
+    new IdRecord(1, 2, 3_000, 4, 5, 6).writeTo(restored);
+    var lookup = Optional.of(new CommitReceipt.KeyLookup(1, 2, 0, 0, 0));
+    var key = new CommitReceipt(Owner.ANONYMOUS, CommitReceipt.ReceiptType.KEY, 3, 4, 0, lookup);
+    List<DataCommand> commands = new ArrayList<>(commandsWithIds());
+    commands.addAll(
+        List.of(
+            new DataCommand.FenceAppends(ORDERS, false),
+            new DataCommand.ExpireIds(),
+            new DataCommand.RestoreIdRecords(ORDERS, 0, restored.clear()),
+            new Append(ORDERS, 0, batch("checked", utf8("1")), Optional.of(token)),
+            new DataCommand.OfQueue(new QueueKey(ORDERS, 0, 0), new GiveUp(5, 7, 0)),
+            DataCommand.OfTransaction.of(
+                new CommitTransaction(Optional.empty(), List.of(), List.of(key), List.of()))));
+    return commands;
+  }
+
+  @Test
+  void idLogsMatchGoldenFile() throws IOException {
+    verify(Golden.named("id-logs"), commandsWithIdLogs());
   }
 
   @Test
@@ -529,6 +556,7 @@ class DataGroupFormatsTest {
         Stream.of(
                 commands(),
                 commandsWithIds(),
+                commandsWithIdLogs(),
                 commandsWithQueues(),
                 commandsWithScans(),
                 commandsWithUpgrade(),

@@ -147,6 +147,7 @@ final class DataGroupModel {
       results.add(
           switch (command) {
             case DataCommand.FenceAppends _ -> throw new AssertionError("fences are not modeled");
+            case DataCommand.ExpireIds _ -> throw new AssertionError("see IdModelTest");
             case DataCommand.OfTransaction _,
                 DataCommand.SplitGroup _,
                 DataCommand.DigestState _,
@@ -193,7 +194,8 @@ final class DataGroupModel {
     switch (command) {
       case DataCommand.FencePartitionCount _ ->
           throw new IllegalArgumentException("event ids are not modeled");
-      case DataCommand.RestoreIds _ -> throw new AssertionError("event ids are not modeled");
+      case DataCommand.RestoreIds _, DataCommand.RestoreIdRecords _ ->
+          throw new AssertionError("event ids are not modeled");
       case DataCommand.OfQueue _, DataCommand.LogAttempt _ ->
           throw new AssertionError("queues are not modeled; see QueueModel");
       case DataCommand.CreatePartition create ->

@@ -31,10 +31,10 @@ class DataGroupReceiptsTest {
   private static final long MIN_WINDOW_MS = 1;
   private static final long START_MS = 1_700_000_000_000L;
 
-  private final DataGroupReceipts receipts = new DataGroupReceipts();
+  private final DataGroupReceipts receipts = withoutIdLogs();
 
   @Test
-  void keysBelongToTheirOwner() {
+  void keysBelongToTheirOwner() throws IOException {
     receipts.add(key(1, 5), START_MS, LIMITS);
 
     assertThat(check(key(1, 5))).isEqualTo(DUPLICATE);
@@ -44,7 +44,7 @@ class DataGroupReceiptsTest {
   }
 
   @Test
-  void busyWindowsDoNotShortenAQuietOne() {
+  void busyWindowsDoNotShortenAQuietOne() throws IOException {
     receipts.add(key(1, 1), START_MS, LIMITS);
 
     for (int id = 1; id <= 1000; id++) {
@@ -63,7 +63,7 @@ class DataGroupReceiptsTest {
   void limitAndBothWindowsHoldAcrossCheckpoints(int seed) throws IOException {
     Random random = new Random(seed);
     Map<CommitReceipt, Long> commitTimes = new HashMap<>();
-    DataGroupReceipts restarted = new DataGroupReceipts();
+    DataGroupReceipts restarted = withoutIdLogs();
     long nowMs = START_MS;
 
     for (int id = 1; id <= 400; id++) {
@@ -78,7 +78,7 @@ class DataGroupReceiptsTest {
       receipts.add(receipt, nowMs, LIMITS);
       restarted.add(receipt, nowMs, LIMITS);
       byte[] checkpoint = restarted.capture().get();
-      restarted = new DataGroupReceipts();
+      restarted = withoutIdLogs();
       restarted.restore(checkpoint);
 
       assertThat(checkpoint).isEqualTo(receipts.capture().get());
@@ -94,7 +94,7 @@ class DataGroupReceiptsTest {
   }
 
   @Test
-  void fullOwnerIsRejectedUntilItsKeysLeaveTheMinimumWindow() {
+  void fullOwnerIsRejectedUntilItsKeysLeaveTheMinimumWindow() throws IOException {
     int count = 0;
     while (count < 1000 && fits(key(1, count + 1), START_MS)) {
       receipts.add(key(1, ++count), START_MS, LIMITS);
@@ -109,10 +109,10 @@ class DataGroupReceiptsTest {
   }
 
   @Test
-  void keysWithALongMinimumWindowLeaveHalfOfTheShareToOthers() {
+  void keysWithALongMinimumWindowLeaveHalfOfTheShareToOthers() throws IOException {
     int longCount = fill(1_000, IdWindow.MAX_AGE_MS);
-    int otherLongCount = fill(2_000, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS + 1);
-    int defaultCount = fill(3_000, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS);
+    int otherLongCount = fill(2_000, TopicConfig.DEFAULT_HEAP_ID_WINDOW_MS + 1);
+    int defaultCount = fill(3_000, TopicConfig.DEFAULT_HEAP_ID_WINDOW_MS);
 
     assertThat(longCount).isPositive();
     assertThat(otherLongCount).isZero();
@@ -122,7 +122,7 @@ class DataGroupReceiptsTest {
   }
 
   @Test
-  void fullOwnerLeavesSpaceForAnother() {
+  void fullOwnerLeavesSpaceForAnother() throws IOException {
     long limitBytes = 10 * LIMIT_BYTES;
     for (int id = 1;
         receipts.checkLimit(List.of(key(1, id)), START_MS, limitBytes).isEmpty();
@@ -134,7 +134,7 @@ class DataGroupReceiptsTest {
   }
 
   @Test
-  void keyIsRecognizedAfterTheMinimumWindowOfItsTopicHasChanged() {
+  void keyIsRecognizedAfterTheMinimumWindowOfItsTopicHasChanged() throws IOException {
     receipts.add(key(1, 5), START_MS, LIMITS);
 
     assertThat(check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, 5, 60_000)))
@@ -142,7 +142,7 @@ class DataGroupReceiptsTest {
   }
 
   /** Adds keys of one owner until one is rejected, and returns how many were added. */
-  private int fill(int firstId, long minWindowMs) {
+  private int fill(int firstId, long minWindowMs) throws IOException {
     int count = 0;
     for (int id = firstId; id < firstId + 1_000; id++) {
       var receipt = new CommitReceipt(owner(1), ReceiptType.KEY, id, id, minWindowMs);
@@ -177,5 +177,9 @@ class DataGroupReceiptsTest {
 
   private static Owner owner(int number) {
     return new Owner("token:" + number);
+  }
+
+  private static DataGroupReceipts withoutIdLogs() {
+    return new DataGroupReceipts(new IdLogs(1, null, null, null));
   }
 }

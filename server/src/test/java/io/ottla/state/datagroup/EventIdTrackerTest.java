@@ -188,9 +188,9 @@ class EventIdTrackerTest {
       tryAppend(batch < 50 ? narrow : new PartitionId(TOPIC, batch % 20), newIds(10));
     }
 
-    EventIdTracker tracker = reference.stateMachine.eventIds();
+    DataGroupIds tracker = reference.stateMachine.eventIds();
     assertThat(tracker.windowMs(narrow, nowMs)).isEqualTo(EventIdTracker.WINDOW_MS);
-    assertThat(tracker.shortestWindowMs(TOPIC::equals, nowMs)).isLessThan(450_000);
+    assertThat(tracker.shortestWindowMs(TOPIC, nowMs)).isLessThan(450_000);
   }
 
   private long[] newIds(int count) {
@@ -249,7 +249,7 @@ class EventIdTrackerTest {
 
   private void assertRetained(PartitionId partition, Collection<Long> ids) {
     List<Fingerprint> events = ids.stream().map(id -> new Fingerprint(id, -id, 500)).toList();
-    assertThat(reference.stateMachine.eventIds().findDuplicates(partition, events))
+    assertThat(reference.stateMachine.eventIds().heap().findDuplicates(partition, events))
         .as("seed %d", seed)
         .hasSameSizeAs(events);
   }
@@ -358,7 +358,7 @@ class EventIdTrackerTest {
         reference
             .stateMachine
             .eventIds()
-            .snapshot(new PartitionId(TOPIC, 0))
+            .onHeap(new PartitionId(TOPIC, 0))
             .getFirst()
             .chunksBelow(2)
             .getFirst();
@@ -375,7 +375,7 @@ class EventIdTrackerTest {
   }
 
   private int idCount(int partition) {
-    return reference.stateMachine.eventIds().snapshot(new PartitionId(TOPIC, partition)).stream()
+    return reference.stateMachine.eventIds().onHeap(new PartitionId(TOPIC, partition)).stream()
         .mapToInt(chunk -> chunk.ids().size())
         .sum();
   }

@@ -32,9 +32,11 @@ import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.webhook.AttemptQuery;
 import io.ottla.state.webhook.LoggedAttempt;
+import io.ottla.storage.ids.IdRecord;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -76,7 +78,12 @@ class StateComponentTest {
   private static Scope scope(Tag tag) {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
-      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS, ERASURES ->
+      case QUEUES,
+          PARTITION_COUNT_FENCES,
+          COMPACTION_HISTORIES,
+          WEBHOOK_ATTEMPTS,
+          ERASURES,
+          ID_LOGS ->
           Scope.PARTITION;
       case TRANSACTIONS, LIMITS, RECEIPTS, APPEND_FENCES -> Scope.INHERITED;
     };
@@ -87,6 +94,10 @@ class StateComponentTest {
     List<DataCommand> commands =
         switch (tag) {
           case GROUPS -> commitOffset(partition);
+          case ID_LOGS ->
+              List.of(
+                  new DataCommand.RestoreIdRecords(
+                      TOPIC, partition, ByteBuffer.allocate(IdRecord.BYTES)));
           case QUEUES -> leaseEvent(partition);
           case WEBHOOK_ATTEMPTS -> logAttempt(partition);
           case TRANSACTIONS -> openTransaction(partition);
@@ -131,6 +142,7 @@ class StateComponentTest {
               .group("g")
               .flatMap(group -> group.offset(new TopicPartition(TOPIC, partition)))
               .isPresent();
+      case IdLogs logs -> logs.find(new PartitionId(TOPIC, partition)).isPresent();
       case DataGroupReceipts receipts ->
           receipts.check(receipt(partition), List.of()) == TransactionResult.DUPLICATE;
       case AppendFences fences -> fences.isFenced(fencedTopic(partition), 0);
@@ -182,7 +194,8 @@ class StateComponentTest {
         "PARTITION_COUNT_FENCES",
         "COMPACTION_HISTORIES",
         "APPEND_FENCES",
-        "ERASURES"
+        "ERASURES",
+        "ID_LOGS"
       },
       mode = EnumSource.Mode.EXCLUDE)
   void checkpointRestoresStateAndHeapUsage(Tag tag) throws IOException {

@@ -30,6 +30,6 @@ public final class TestPartitionConfigs {
         compacted,
         retentionEnabled,
         false,
-        TopicConfig.DEFAULT_MIN_ID_WINDOW_MS);
+        TopicConfig.DEFAULT_HEAP_ID_WINDOW_MS);
   }
 }

@@ -66,7 +66,7 @@ public final class BackupVerifier {
   private static void verifyBatches(Replay replay, RestoreProgress progress) throws IOException {
     List<PartitionReplica> partitions =
         replay.dataGroupNumbers().stream()
-            .flatMap(group -> replay.dataGroup(group).partitions().stream())
+            .flatMap(group -> replay.dataGroup(group).logs().stream())
             .toList();
     var checked =
         new ProgressCounter(
@@ -78,8 +78,7 @@ public final class BackupVerifier {
       if (result.corruptCount() > 0) {
         throw new ServiceException(
             ErrorCode.DAMAGED_BACKUP,
-            "partition %s of topic %s has batches that were corrupt when they were backed up"
-                .formatted(partition.partition(), partition.topicName()));
+            partition.describe() + " has batches that were corrupt when they were backed up");
       }
       checked.add(result.bytesRead());
     }

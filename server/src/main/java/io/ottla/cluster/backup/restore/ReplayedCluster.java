@@ -1,6 +1,7 @@
 package io.ottla.cluster.backup.restore;
 
 import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.state.datagroup.DataGroupIds;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.OutboxEraser;
 import io.ottla.state.group.decision.LogBounds;
@@ -11,10 +12,8 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.ErasureTable;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.CommitHistory;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
@@ -258,9 +257,9 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
             .formatted(topic.name(), partition, offset));
   }
 
-  /** Returns the ids with which a partition deduplicates events. */
-  public List<IdWindow.Snapshot> eventIds(Topic topic, int partition) {
-    return groupOf(topic, partition).eventIds().snapshot(new PartitionId(topic.id(), partition));
+  /** Returns the event ids of the data group that has a partition. */
+  public DataGroupIds eventIds(Topic topic, int partition) {
+    return groupOf(topic, partition).eventIds();
   }
 
   /** Returns the transactions that a data group had committed, and their losses. */

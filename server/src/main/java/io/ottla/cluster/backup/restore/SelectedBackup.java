@@ -461,6 +461,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     long startOffset = log.log().startOffset();
     return salvage.findParts().stream()
         .filter(part -> part.isLost() && part.nextOffset() > startOffset)
+        .filter(_ -> !log.metadata().isIdLog())
         .map(part ->
             new EventRange(
                 log.metadata().topicName(),

@@ -127,6 +127,7 @@ final class SnapshotFiles {
     boolean isIncluded = scope.includes(checkpointed.metadata().topicId());
     List<SegmentSummary> summaries = new ArrayList<>(log.segments());
     Map<Long, RemoteSegment> offloaded = new HashMap<>(log.remoteSegments());
+    long startOffset = log.startOffset();
     for (StoredSegment segment : segmentsOf(checkpointed)) {
       String key = segment.object().key();
       if (isIncluded ? scope.damagedKeys().contains(key) : !segment.isOffloaded()) {
@@ -138,7 +139,14 @@ final class SnapshotFiles {
         List<SegmentSalvage.Part> parts = salvage.findParts();
         SegmentSummary written =
             write(segment, salvage, parts, disk, brokerDirectory.resolve(checkpointed.directory()));
-        if (isIncluded) {
+        if (checkpointed.metadata().isIdLog()) {
+          // The lost records may have superseded any earlier one.
+          startOffset =
+              parts.stream()
+                  .filter(SegmentSalvage.Part::isLost)
+                  .mapToLong(SegmentSalvage.Part::nextOffset)
+                  .reduce(startOffset, Math::max);
+        } else if (isIncluded) {
           noteLost(checkpointed.metadata(), parts);
         }
         summaries.set(segment.index(), written);
@@ -146,7 +154,7 @@ final class SnapshotFiles {
       }
     }
     return new LogCheckpoint(
-        log.startOffset(),
+        startOffset,
         log.endOffset(),
         summaries,
         log.epochs(),

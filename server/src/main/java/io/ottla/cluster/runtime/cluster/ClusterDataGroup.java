@@ -25,6 +25,7 @@ import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 
@@ -59,6 +60,8 @@ public abstract class ClusterDataGroup implements DataGroup {
     this.replicas = replicas;
     this.spaceMonitor = spaceMonitor;
     this.dispatcher = JobDispatcher.attachTo(accumulator, this::localLeader, clock::now);
+    accumulator.setIdCheck(commands ->
+        localLeader().map(leader -> leader.checkIds(commands, clock.millis())).orElse(Map.of()));
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Reason;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.storage.record.DecodedSize;
 import java.nio.ByteBuffer;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +76,7 @@ public final class Accumulator implements AutoCloseable {
   private final Loop loop;
   private final DeadlineTimer deadlineTimer;
   private volatile TakeSource takeSource = _ -> List.of();
+  private volatile Function<List<DataCommand>, Map<Integer, CommandResult>> idCheck = _ -> Map.of();
 
   /**
    * The {@link System#nanoTime} at which the current proposal started, or null if there is none.
@@ -110,6 +114,11 @@ public final class Accumulator implements AutoCloseable {
   /** Sets the source of the takes that are added to proposals. */
   public void setTakeSource(TakeSource source) {
     takeSource = source;
+  }
+
+  /** Sets what looks up the event ids of each proposal; see {@link LeaderReplica#checkIds}. */
+  public void setIdCheck(Function<List<DataCommand>, Map<Integer, CommandResult>> check) {
+    idCheck = check;
   }
 
   /** Makes the sender thread call the {@link TakeSource}. Never blocks. */
@@ -416,6 +425,7 @@ public final class Accumulator implements AutoCloseable {
       return;
     }
     List<DataCommand> commands = ProposalBuilder.build(List.copyOf(remaining));
+    Map<Integer, CommandResult> knownResults = idCheck.apply(commands);
     for (Take take : takes.takesAfter(commands)) {
       PendingControl item = toItem(take, term);
       remaining.add(item);
@@ -430,7 +440,7 @@ public final class Accumulator implements AutoCloseable {
     ProposalOutcome outcome =
         await(new InFlightProposal(term, group.submitBlocking(term, payload)));
     histograms.commitNanos().addSince(startNanos);
-    complete(remaining, outcome);
+    complete(remaining, outcome, knownResults);
   }
 
   /** Rejects the items that require a different term, preserving the order of the others. */
@@ -481,11 +491,15 @@ public final class Accumulator implements AutoCloseable {
     return group.leadership().filter(current -> current.term() > term).isPresent();
   }
 
-  private static void complete(ArrayDeque<PendingItem> remaining, ProposalOutcome outcome) {
+  private static void complete(
+      ArrayDeque<PendingItem> remaining,
+      ProposalOutcome outcome,
+      Map<Integer, CommandResult> knownResults) {
     switch (outcome) {
       case ProposalOutcome.Applied applied -> {
         @SuppressWarnings("unchecked") // a data group's state is a DataGroupStateMachine
-        var results = (List<CommandResult>) applied.result();
+        var results = new ArrayList<>((List<CommandResult>) applied.result());
+        knownResults.forEach(results::set);
         completeAll(remaining, item -> item.completeApplied(results));
       }
       case ProposalOutcome.NotAppended notAppended ->

@@ -107,11 +107,6 @@ final class DeploymentMetrics {
       scrape.add(used, entry.usage().used(), cluster, group, kind);
       scrape.add(limit, entry.usage().limit(), cluster, group, kind);
     }
-    for (DescribeLimits.ShortestWindow window : limits.idWindows()) {
-      String group = Integer.toString(window.group());
-      scrape.add(
-          Metric.ID_WINDOW, window.windowMs() / 1e3, cluster, group, window.kind().publicName());
-    }
     limits
         .rejections()
         .forEach((kind, count) ->

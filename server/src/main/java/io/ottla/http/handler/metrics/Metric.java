@@ -200,14 +200,6 @@ public enum Metric {
       "[experimental] Requests rejected at a limit on replicated state.",
       "cluster",
       "kind"),
-  ID_WINDOW(
-      GAUGE,
-      "ottla_id_window_seconds",
-      "[experimental] Shortest deduplication window of any topic's event ids or any owner's"
-          + " idempotency keys. A later retry can be stored twice.",
-      "cluster",
-      "raft_group",
-      "kind"),
   UNSTABLE_EVENTS(
       GAUGE,
       "ottla_unstable_events",

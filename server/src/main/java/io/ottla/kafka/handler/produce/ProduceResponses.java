@@ -237,7 +237,8 @@ final class ProduceResponses {
 
   private Errors errorOf(Reason reason, Topic topic, QueuedPartition partition) {
     return switch (reason) {
-      case NO_LEADER, TERM_CHANGED, STALE_PARTITION_COUNT, CLOSED -> Errors.NOT_LEADER_OR_FOLLOWER;
+      case NO_LEADER, IDS_NOT_CHECKED, TERM_CHANGED, STALE_PARTITION_COUNT, CLOSED ->
+          Errors.NOT_LEADER_OR_FOLLOWER;
       case NO_SUCH_PARTITION ->
           broker.cluster().view().topic(topic.id()).isPresent()
               ? Errors.NOT_LEADER_OR_FOLLOWER

@@ -14,7 +14,6 @@ import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.TransactionCoordinators;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AppendAt;
-import io.ottla.state.datagroup.DataCommand.RestoreIds;
 import io.ottla.state.datagroup.DataCommand.RestorePartition;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.group.decision.LogBounds;
@@ -26,7 +25,7 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionConfig;
-import io.ottla.state.producer.IdWindow;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.ScheduleTable;
 import io.ottla.state.transaction.EventLoss;
 import io.ottla.state.transaction.TransactionCommand.RecordLosses;
@@ -197,13 +196,11 @@ final class RestoreJob {
       progress.report("copying events", Math.min(copiedBytes, totalBytes), totalBytes);
     }
     createPartitionIfAbsent(topic, partition, range.startOffset());
-    for (IdWindow.Snapshot ids : backup.eventIds(copy.source(), partition)) {
-      for (IdWindow.Snapshot chunk : ids.chunksBelow(range.endOffset())) {
-        writer.apply(
-            topic.groupOfPartition().get(partition),
-            List.of(new RestoreIds(topic.id(), partition, chunk)));
-      }
-    }
+    new IdRestorer(writer, topic, partition, range.endOffset())
+        .restore(
+            backup.eventIds(copy.source(), partition),
+            new PartitionId(copy.source().id(), partition),
+            cluster.featureLevel());
   }
 
   private static void requireCodec(Topic topic, RecordBatch batch) {
@@ -281,7 +278,7 @@ final class RestoreJob {
       return false;
     }
     // Disable retention and compaction until the partition is fully restored.
-    PartitionConfig config = PartitionConfig.of(topic.config());
+    PartitionConfig config = cluster.partitionConfig(topic);
     PartitionConfig configWithoutCleanup =
         new PartitionConfig(
             config.segmentBytes(),

@@ -1,0 +1,67 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.api.FeatureLevel;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.DataGroupIds;
+import io.ottla.state.datagroup.StoredIds;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.storage.ids.IdRecord;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** Gives a restored partition the ids of its events, and no others. Single use; not thread-safe. */
+final class IdRestorer {
+  private static final int RECORDS_PER_ENTRY = 16_384;
+
+  private final RestoreWriter writer;
+  private final Topic topic;
+  private final int partition;
+  private final long endOffset;
+  private final ByteBuffer records = ByteBuffer.allocate(RECORDS_PER_ENTRY * IdRecord.BYTES);
+
+  IdRestorer(RestoreWriter writer, Topic topic, int partition, long endOffset) {
+    this.writer = writer;
+    this.topic = topic;
+    this.partition = partition;
+    this.endOffset = endOffset;
+  }
+
+  /** Copies the ids of a partition in a backup, whose level is at most the given one. */
+  void restore(DataGroupIds backup, PartitionId source, int featureLevel) throws IOException {
+    for (IdWindow.Snapshot ids : backup.onHeap(source)) {
+      for (IdWindow.Snapshot chunk : ids.chunksBelow(endOffset)) {
+        if (featureLevel >= FeatureLevel.V2_0) {
+          add(StoredIds.ofIds(chunk.ids()));
+        } else {
+          apply(new DataCommand.RestoreIds(topic.id(), partition, chunk));
+        }
+      }
+    }
+    backup.readLog(source, this::add);
+    flush();
+  }
+
+  private void add(List<IdRecord> added) throws IOException {
+    for (IdRecord record : added) {
+      StoredIds.below(record, endOffset).ifPresent(kept -> kept.writeTo(records));
+      if (!records.hasRemaining()) {
+        flush();
+      }
+    }
+  }
+
+  private void flush() throws IOException {
+    if (records.position() > 0) {
+      ByteBuffer copy = ByteBuffer.allocate(records.position()).put(records.flip()).flip();
+      apply(new DataCommand.RestoreIdRecords(topic.id(), partition, copy));
+      records.clear();
+    }
+  }
+
+  private void apply(DataCommand.OfPartition command) throws IOException {
+    writer.apply(topic.groupOfPartition().get(partition), List.of(command));
+  }
+}
