@@ -20,6 +20,7 @@ final class RestartableReplica {
   Path directory = Path.of("/broker");
   SimulatedDisk disk = new SimulatedDisk();
   DataGroupStateMachine stateMachine;
+  OtherReplicas otherReplicas = OtherReplicas.NONE;
   int group = 1;
   byte[] checkpoint;
   int checkpointIndex;
@@ -54,7 +55,7 @@ final class RestartableReplica {
             PartitionDirectories.open(disk, directory),
             new OpenFileCache(10),
             PartitionListener.NONE,
-            OtherReplicas.NONE);
+            otherReplicas);
     stateMachine.restore(Optional.ofNullable(checkpoint));
     for (Entry entry : journal.subList(checkpointIndex, journal.size())) {
       stateMachine.apply(entry);

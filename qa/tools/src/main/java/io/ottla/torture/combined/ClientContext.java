@@ -41,6 +41,11 @@ final class ClientContext {
     LoadPause.pause(Duration.ofMillis(random.nextLong(2 * mean.toMillis())));
   }
 
+  /** Returns a random number from 0 up to, but excluding, a bound. */
+  int pick(int bound) {
+    return random.nextInt(bound);
+  }
+
   /** Returns a name that is unique within the run. */
   String newName() {
     return name + "." + nameCount++;

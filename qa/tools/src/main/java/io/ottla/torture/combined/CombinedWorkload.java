@@ -85,6 +85,8 @@ final class CombinedWorkload implements AutoCloseable {
     deployment.create(
         "/topic", Api.object().put("name", WebhookProvider.NAME).put("partitions", 1));
     startStandalone(WebhookProvider.NAME, WebhookProvider::new);
+    deployment.create("/topic", Api.object().put("name", BulkIdClient.NAME).put("partitions", 1));
+    startStandalone(BulkIdClient.NAME, BulkIdClient::new);
     startClient("filtered-reader", FilteredReader::new, () -> isRunning);
     String servers = deployment.bootstrapServers();
     publishers.add(

@@ -12,6 +12,7 @@ final class Coverage {
   enum Feature {
     PUBLISH_WITH_ID,
     REPEATED_ID,
+    REPEATED_OLD_IDS,
     TRANSACTION_WITH_KEY,
     REPEATED_KEY,
     TRANSACTION_WITH_LEASE,
