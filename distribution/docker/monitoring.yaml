@@ -12,7 +12,7 @@ services:
     command:
       - |
         [ ! -e /access/ca.pem ] || exit 0
-        runuser -u ottla -- ottla token create prometheus --grant 'describe:*' --token-file tokens.json >/access/token
+        runuser -u ottla -- ottla token create prometheus --grant 'describe:*@*' --token-file tokens.json >/access/token
         install -m 644 /var/lib/ottla-certs/ca.pem /access/
     volumes: ["data:/var/lib/ottla", "certs:/var/lib/ottla-certs:ro", "access:/access"]
 

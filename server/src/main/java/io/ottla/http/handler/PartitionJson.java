@@ -33,8 +33,13 @@ record PartitionJson(
   /** Consecutive offsets, including the last. */
   record RangeJson(long firstOffset, long lastOffset) {}
 
-  /** The open transaction that holds back the partition's last stable offset. */
-  record BlockingTransactionJson(String transactionalId, Instant since) {}
+  /**
+   * The open transaction that holds back the partition's last stable offset.
+   *
+   * @param transactionalId omitted unless the caller may see it
+   */
+  record BlockingTransactionJson(
+      @JsonInclude(Include.NON_ABSENT) Optional<String> transactionalId, Instant since) {}
 
   /**
    * Returns a copy with the open transaction that determines the last stable offset. Returns this
@@ -50,7 +55,7 @@ record PartitionJson(
                 .map(blocked -> Map.entry(blocked.firstOffset(), transaction)))
         .min(Map.Entry.comparingByKey())
         .map(Map.Entry::getValue)
-        .map(open -> new BlockingTransactionJson(open.id().name(), open.startedAt()))
+        .map(open -> new BlockingTransactionJson(open.id().map(id -> id.name()), open.startedAt()))
         .map(blocking ->
             new PartitionJson(
                 partition,

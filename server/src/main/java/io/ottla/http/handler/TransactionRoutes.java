@@ -231,13 +231,16 @@ public final class TransactionRoutes {
     List<OpenTransactionJson> transactions = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (var transaction : service.list(cluster)) {
-        transactions.add(
-            new OpenTransactionJson(
-                transaction.id().name(),
-                cluster.name(),
-                transaction.startedAt(),
-                transaction.id().timeoutMs(),
-                transaction.partitions()));
+        transaction
+            .id()
+            .map(id ->
+                new OpenTransactionJson(
+                    id.name(),
+                    cluster.name(),
+                    transaction.startedAt(),
+                    id.timeoutMs(),
+                    transaction.partitions()))
+            .ifPresent(transactions::add);
       }
     }
     Page<OpenTransactionJson> page =

@@ -247,6 +247,9 @@ public record Route(
      */
     record AllResources(Action action) implements Permission {}
 
+    /** Like {@link AllResources}, for a response that also covers all groups and queues. */
+    record AllGroups(Action action) implements Permission {}
+
     /** Returns a description for error messages. */
     default String text() {
       return switch (this) {
@@ -255,6 +258,7 @@ public record Route(
         case AnyResource(Action action) -> describe(action);
         case AllResources(Action action) ->
             action.isGrantable() ? "the grant " + action.text() + ":*" : describe(action);
+        case AllGroups(Action action) -> "the grant " + action.text() + ":*@*";
       };
     }
 
@@ -273,6 +277,7 @@ public record Route(
         case None _, Authenticated _ -> true;
         case AnyResource(Action action) -> permissions.allows(action);
         case AllResources(Action action) -> permissions.allowsEverywhere(action);
+        case AllGroups(Action action) -> permissions.allowsInAllGroups(action);
       };
     }
   }

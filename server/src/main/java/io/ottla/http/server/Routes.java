@@ -125,7 +125,7 @@ final class Routes {
     routes.add(Route.of("GET", "/console/{file}", console).allowAnonymous().onAnyNode());
     routes.add(
         Route.listing("/metrics", new GetMetrics(services, counts, warnings))
-            .requires(new Permission.AllResources(DESCRIBE))
+            .requires(new Permission.AllGroups(DESCRIBE))
             .onAnyNodeEvenIfIsolated());
     for (Route route : routes) {
       if (route.permission().isEmpty()) {

@@ -237,7 +237,7 @@ public record Permissions(
 
   /**
    * Returns whether the action is allowed on all clusters and topics, except possibly the internal
-   * topic. That includes their metrics, but not the groups of other owners.
+   * topic. That does not include the groups of other owners.
    */
   public boolean allowsEverywhere(Action action) {
     return roleAllows(action) || grants.stream().anyMatch(grant -> grant.coversEverything(action));

@@ -20,9 +20,13 @@ import java.util.Optional;
  * Data groups without a leader are omitted. Thread-safe.
  */
 public record DescribeTransactions(TopicResolver resolver) {
-  /** An open transaction, with only those partitions that the principal is authorized to see. */
+  /**
+   * An open transaction, with only those partitions that the principal is authorized to see.
+   *
+   * @param id empty if the principal may see only that its topics wait for a transaction
+   */
   public record TransactionDescription(
-      TransactionalId id, Instant startedAt, List<BlockedPartition> partitions) {}
+      Optional<TransactionalId> id, Instant startedAt, List<BlockedPartition> partitions) {}
 
   /**
    * A partition in which an open transaction keeps {@code read_committed} consumers from advancing.
@@ -84,16 +88,31 @@ public record DescribeTransactions(TopicResolver resolver) {
     return reports.stream()
         .flatMap(report -> report.coordinatedIds().stream())
         .sorted(Comparator.comparingLong(TransactionalId::phaseStartMs))
-        .map(id ->
-            new TransactionDescription(
-                id,
-                Instant.ofEpochMilli(now.toWallMs(id.phaseStartMs())),
-                blockedPartitions(cluster, reports, id.producer().producerId())))
-        .filter(description ->
-            !description.partitions().isEmpty()
-                || canDescribe(
-                    cluster, description.id().name(), Optional.of(description.id().owner())))
+        .map(id -> {
+          var partitions = blockedPartitions(cluster, reports, id.producer().producerId());
+          return new TransactionDescription(
+              Optional.of(id).filter(_ -> isVisible(cluster, id, partitions)),
+              Instant.ofEpochMilli(now.toWallMs(id.phaseStartMs())),
+              partitions);
+        })
+        .filter(description -> description.id().isPresent() || !description.partitions().isEmpty())
         .toList();
+  }
+
+  /** A grant for one of its topics reaches an id as it reaches a group with that name. */
+  private boolean isVisible(
+      ServingCluster cluster, TransactionalId id, List<BlockedPartition> partitions) {
+    Permissions permissions = resolver.authorization().permissions();
+    Optional<Owner> owner = Optional.of(id.owner());
+    return canDescribe(cluster, id.name(), owner)
+        || partitions.stream()
+            .anyMatch(blocked ->
+                permissions.allowsInGroup(
+                    Action.DESCRIBE,
+                    cluster.name(),
+                    Optional.of(blocked.topic()),
+                    id.name(),
+                    () -> owner));
   }
 
   private List<BlockedPartition> blockedPartitions(

@@ -54,6 +54,10 @@ class ForeignObjectsTest {
           "produce:mine@mine-* produce:orders@mine-* consume:orders@mine-*",
           "any-group",
           "produce:mine@mine-* consume:mine@*",
+          "victim-monitor",
+          "describe:victim-topic@victim-*",
+          "all-topics",
+          "describe:*",
           "no-pattern",
           "produce:mine consume:mine consume:orders describe:orders");
 
@@ -364,6 +368,27 @@ class ForeignObjectsTest {
       assertThat(victimState()).as("after %s", samples).isEqualTo(before);
     }
     assertThat(violations).isEmpty();
+  }
+
+  @Test
+  void grantForAllTopicsRevealsNoForeignGroupQueueOrTransactionalId() throws Exception {
+    Pattern foreign = Pattern.compile("victim-(group|kafka|queue|hook|transaction|client)");
+    List<String> revealing = new ArrayList<>();
+
+    for (String line : (FORBIDDEN + UNRESTRICTED).lines().toList()) {
+      if (line.startsWith("GET ")
+          && !foreign.matcher(line).find()
+          && foreign.matcher(server.http("all-topics", withIds(line)).body()).find()) {
+        revealing.add(line);
+      }
+    }
+
+    assertThat(revealing).isEmpty();
+    assertThat(server.ok("all-topics", "GET /topic/victim-topic").findValues("waits_for"))
+        .hasSize(1);
+    assertThat(
+            server.ok("victim-monitor", "GET /transaction").findValuesAsString("transactional_id"))
+        .containsExactly("victim-transaction");
   }
 
   @Test

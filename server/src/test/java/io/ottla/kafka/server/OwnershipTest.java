@@ -232,7 +232,8 @@ class OwnershipTest {
     assertNeedsGrant("clerk", "GET /group/team-billing", "describe:orders@team-billing");
     assertForbidden("plain", "GET /offset?group=clerks");
     server.ok("reader", "GET /offset?group=clerks");
-    assertThat(server.http("plain", "GET /metrics").statusCode()).isEqualTo(200);
+    assertNeedsGrant("plain", "GET /metrics", "describe:*@*");
+    assertThat(server.http("monitor", "GET /metrics").body()).contains("team-billing");
   }
 
   @Test

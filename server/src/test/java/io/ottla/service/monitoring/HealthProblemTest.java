@@ -115,7 +115,7 @@ class HealthProblemTest {
   @Test
   void transactionIsAProblemAfterAMinute() {
     var partitions = List.of(new BlockedPartition("t", 0, 0));
-    var open = List.of(new TransactionDescription(null, Instant.EPOCH, partitions));
+    var open = List.of(new TransactionDescription(Optional.empty(), Instant.EPOCH, partitions));
 
     assertThat(TopicChecks.longTransactions("c", open, Instant.ofEpochSecond(60))).isEmpty();
     assertKind(

@@ -92,7 +92,7 @@ final class TransactionLists {
     Map<String, List<BlockedPartition>> partitions = new HashMap<>();
     service
         .listAvailable(cluster)
-        .forEach(transaction -> partitions.put(transaction.id().name(), transaction.partitions()));
+        .forEach(open -> open.id().ifPresent(id -> partitions.put(id.name(), open.partitions())));
     var response = new DescribeTransactionsResponseData();
     for (String name : new LinkedHashSet<>(call.body().transactionalIds())) {
       var state = new DescribeTransactionsResponseData.TransactionState().setTransactionalId(name);

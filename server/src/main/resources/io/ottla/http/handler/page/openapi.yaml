@@ -7471,7 +7471,7 @@ components:
             properties: {first_offset: {type: integer, format: int64}, last_offset: {type: integer, format: int64}}
         waits_for:
           x-stability: experimental
-          description: The open transaction that holds back the last stable offset
+          description: The open transaction that holds back the last stable offset. Its id is omitted unless a grant of the caller reaches it.
           type: object
           properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
         replica_details:
