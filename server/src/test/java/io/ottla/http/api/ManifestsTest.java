@@ -43,6 +43,7 @@ class ManifestsTest {
     assertThat(changes(send("", export("")))).isEmpty();
     send("", SHOP.replace("[orders]", "[users]")).problem(422, "topic_compacted");
     JsonNode overLimit = send("", tooManyPartitions()).problem(429, "too_many_partitions");
+    assertThat(overLimit.required("retriable").booleanValue()).isFalse();
     JsonNode planned = changes(send("dry_run=true", SHOP));
     assertThat(API.get("/cluster").ok(200).get("clusters")).isEmpty();
 
