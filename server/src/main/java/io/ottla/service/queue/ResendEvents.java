@@ -190,19 +190,25 @@ public final class ResendEvents {
   /** Resends the matches in {@code [fromOffset, endOffset)}. A failure changes no count. */
   private Resent resend(QueuePartition partition, long fromOffset, long endOffset) {
     LogSearch.Matches matches = search.find(partition, fromOffset, endOffset, this::selects);
+    if (!matches.offsets().isEmpty()) {
+      resend(partition, matches.offsets());
+    }
+    return progress(matches.nextOffset().map(offset -> QueuePosition.of(partition, offset)));
+  }
+
+  private void resend(QueuePartition partition, List<Long> offsets) {
+    if (!canPlan) {
+      ResendResult result = partition.resend(new Resend(offsets));
+      count += result.returned();
+      pending += result.unfinished();
+      return;
+    }
     Resend.Plan plan =
-        canPlan && !matches.offsets().isEmpty()
-            ? plan(partition, matches.offsets())
-            : new Resend.Plan(matches.offsets(), 0, 0, 0, 0);
-    ResendResult result =
-        isDryRun || plan.offsets().isEmpty()
-            ? new ResendResult(plan.offsets().size(), 0)
-            : partition.resend(new Resend(plan.offsets()));
-    count += result.returned();
-    pending += plan.pending() + result.unfinished();
+        isDryRun ? plan(partition, offsets) : partition.resend(new Resend.InScope(offsets, scope));
+    count += plan.offsets().size();
+    pending += plan.pending();
     cancelled += plan.cancelled();
     maybeCancelled += plan.maybeCancelled();
-    return progress(matches.nextOffset().map(offset -> QueuePosition.of(partition, offset)));
   }
 
   private Resend.Plan plan(QueuePartition partition, List<Long> offsets) {

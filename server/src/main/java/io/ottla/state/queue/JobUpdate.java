@@ -93,6 +93,7 @@ final class JobUpdate {
 
   private void cancel() {
     state.removeJob(view.index, job);
+    state.deadDueTimes.remove(job.first(), job.end());
     state.onFinished(job);
     state.unblock();
     state.cancelled++;

@@ -53,6 +53,7 @@ record LateAcks(QueueView view, AckAndTake command) {
         count += view.nowMs < view.deadlineMs(range) ? range.count() : 0;
       } else if (ack.type() == AckType.ACCEPT) {
         count += expired.remove();
+        view.state.deadDueTimes.remove(range.first(), range.end());
         accept.accept(range);
         view.state.onFinished(range);
       } else {

@@ -212,6 +212,7 @@ public final class QueueErasures {
   private static void onCancelled(QueueState state, List<DeliveryRange> cancelled) {
     state.outcomes.record(JobOutcome.CANCELLED, cancelled);
     long[] offsets = cancelled.stream().mapToLong(DeliveryRange::first).sorted().toArray();
+    state.deadDueTimes.extract(offsets);
     state.rescheduled.extract(offsets);
     state.expedited.extract(offsets);
   }

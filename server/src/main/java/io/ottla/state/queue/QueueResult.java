@@ -69,6 +69,10 @@ public sealed interface QueueResult {
   @JsonTypeName("resend")
   record ResendResult(long returned, long unfinished) implements QueueResult {}
 
+  /** The plan that a {@link Resend.InScope} has carried out. */
+  @JsonTypeName("resend_in_scope")
+  record ResendInScopeResult(Resend.Plan plan) implements QueueResult {}
+
   /**
    * The result of a {@link CancelErased}.
    *

@@ -147,7 +147,8 @@ final class QueueScan {
       boolean hasSpace = admitted.size() + (state.isLegacy ? 0 : cleared.size()) < maxEvents;
       if (match.offset() < clearedKeys.getOrDefault(match.keyHash(), 0L)
           && (hasSpace || state.isLegacy)) {
-        cleared.add(DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, 0));
+        long dueMs = state.isLegacy ? 0 : state.takeDueTime(match.offset(), 0);
+        cleared.add(DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, dueMs));
       } else if (hasSpace && state.requeued.eventCount() == 0) {
         admitted.add(match);
       } else {
@@ -215,6 +216,7 @@ final class QueueScan {
       DeliveryRange event = DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, dueMs);
       String failure = match.failure();
       if (failure != null) {
+        state.keepDueTime(event, nowMs);
         state.deadLetter(event, failure, nowMs);
         countIfFilterError(match);
       } else if (keys == null || keys.add(match.offset(), match.keyHash())) {
@@ -288,6 +290,10 @@ final class QueueScan {
     long timeMs = state.deathTimeMs(nowMs);
     List<DeliveryRange> dead = new ArrayList<>();
     for (DeliveryRange event : events) {
+      // The key is usually cleared for its failing job, whose backoff must not delay the redrive.
+      if (event.deliveries() == 0) {
+        state.keepDueTime(event, nowMs);
+      }
       new DeliveryRange(event.first(), event.end(), event.deliveries(), timeMs, 0, KEY_CLEARED)
           .appendTo(dead);
     }

@@ -125,6 +125,7 @@ final class Recheck {
         state.onFinished(job);
         state.filtered++;
       } else {
+        state.keepDueTime(job, nowMs);
         state.deadLetter(job, reason, nowMs);
       }
     }

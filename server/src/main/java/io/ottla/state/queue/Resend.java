@@ -16,7 +16,24 @@ import java.util.stream.IntStream;
 public record Resend(List<Long> offsets) implements QueueCommand {
   public static final int MAX_OFFSETS = 1000;
 
-  /** The jobs that a {@link Plan} includes, of those that are not unfinished. */
+  /**
+   * Makes a {@link Plan}, resends its events, and returns it. No cancellation can therefore come
+   * between the two. Requires feature level 2.
+   *
+   * @param candidates at most {@value #MAX_OFFSETS}, in strictly ascending order
+   */
+  @Kind(14)
+  public record InScope(List<Long> candidates, Scope scope) implements QueueCommand {
+    Plan plan(QueueState state, DueIndex index, long startOffset) {
+      List<Long> retained = candidates.stream().filter(offset -> offset >= startOffset).toList();
+      return Plan.of(state, index, retained, scope);
+    }
+  }
+
+  /**
+   * The jobs that a {@link Plan} includes, of those that are not unfinished. Ordinals are persisted
+   * in the journal, so add new constants only at the end.
+   */
   public enum Scope {
     /** Those that are known not to have been cancelled. */
     NOT_CANCELLED,
@@ -35,13 +52,16 @@ public record Resend(List<Long> offsets) implements QueueCommand {
   public record Plan(
       List<Long> offsets, long pending, long cancelled, long maybeCancelled, long filterFrom) {
     public static Plan of(QueueView view, List<Long> candidates, Scope scope) {
-      QueueState state = view.state;
+      return of(view.state, view.index, candidates, scope);
+    }
+
+    private static Plan of(QueueState state, DueIndex index, List<Long> candidates, Scope scope) {
       List<Long> offsets = new ArrayList<>();
       long pending = 0;
       long cancelled = 0;
       long maybeCancelled = 0;
       for (long offset : candidates) {
-        if (isUnfinished(state, view.index, offset)) {
+        if (isUnfinished(state, index, offset)) {
           pending++;
         } else if (scope == Scope.ALL || state.dead.overlaps(offset, offset + 1)) {
           offsets.add(offset);
@@ -89,6 +109,7 @@ public record Resend(List<Long> offsets) implements QueueCommand {
     ranges.forEach(range -> state.legacy.unmatched.remove(range.first(), range.end()));
     state.outcomes.remove(ranges);
     state.requeued.addAll(ranges);
+    state.restoreDueTimes(index, ranges);
     state.redriveTimes.add(ranges, nowMs);
     ranges.forEach(range -> state.history.add(JobHistory.Type.REDRIVEN, range, nowMs, ""));
     return new ResendResult(returned, unfinished);

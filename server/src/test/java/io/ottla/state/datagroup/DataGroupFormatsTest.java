@@ -259,6 +259,7 @@ class DataGroupFormatsTest {
         new DataCommand.OfQueue(key, take),
         new DataCommand.OfQueue(key, QueueCommand.AckAndTake.ofAcks(rules, release)),
         new DataCommand.OfQueue(key, new Reschedule(0, List.of(2L, 3L))),
+        new DataCommand.OfQueue(key, new Resend.InScope(List.of(1L), Resend.Scope.NOT_CANCELLED)),
         new DataCommand.ExpireRecords(new AdvanceLogStartOffset(ORDERS, 0, 1), List.of(77L)),
         new DataCommand.OfQueue(
             key,

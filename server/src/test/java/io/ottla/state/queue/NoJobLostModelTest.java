@@ -9,7 +9,8 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueResult.ResendResult;
+import io.ottla.state.queue.QueueResult.RescheduleResult;
+import io.ottla.state.queue.QueueResult.ResendInScopeResult;
 import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
 import io.ottla.testkit.Seeds;
@@ -28,7 +29,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Crosses retention, filter changes, resends, cancellations, a full share of memory and restores at
  * feature level 2. Every job that matches must be accepted, cancelled, discarded or expire as a
- * dead letter, no job that does not match may be delivered, and the counters must add up.
+ * dead letter, no job may be delivered that does not match or before its new due time, and the
+ * counters must add up.
  */
 class NoJobLostModelTest {
   private static final long LIMIT_BYTES = 6000;
@@ -88,8 +90,13 @@ class NoJobLostModelTest {
     /** The open jobs that a filter did not match, which may therefore have left the queue. */
     private final BitSet excused = new BitSet();
 
+    private final BitSet cancelled = new BitSet();
+
     /** When each dead letter was first seen, by offset. */
     private final Map<Long, Long> deathTimes = new HashMap<>();
+
+    /** The times to which jobs were rescheduled, by offset. */
+    private final Map<Long, Long> newDueTimes = new HashMap<>();
 
     private String filter = "";
     private long resent;
@@ -213,6 +220,9 @@ class NoJobLostModelTest {
           assertThat(open.get((int) offset) && matches(offset) && !fails(offset))
               .as("%d is open and matches '%s'", offset, filter)
               .isTrue();
+          assertThat(newDueTimes.getOrDefault(offset, 0L))
+              .as("new due time of %d", offset)
+              .isLessThanOrEqualTo(queue.nowMs);
           leases.add(range.slice(offset, offset + 1));
         }
       }
@@ -254,22 +264,35 @@ class NoJobLostModelTest {
         return;
       }
       boolean isDead = queue.query(view -> view.state.dead.overlaps(offset, offset + 1));
-      if (queue.apply(queue.key, new Resend(List.of(offset))).orElseThrow()
-              instanceof ResendResult result
-          && result.returned() == 1) {
+      Resend.Scope scope = random.nextBoolean() ? Resend.Scope.ALL : Resend.Scope.NOT_CANCELLED;
+      if (queue.apply(queue.key, new Resend.InScope(List.of(offset), scope)).orElseThrow()
+              instanceof ResendInScopeResult(Resend.Plan plan)
+          && !plan.offsets().isEmpty()) {
+        assertThat(scope == Resend.Scope.ALL || !cancelled.get((int) offset))
+            .as("only a named job returns after its cancellation")
+            .isTrue();
+        cancelled.clear((int) offset);
         assertThat(!open.get((int) offset) || isDead || excused.get((int) offset))
             .as("no unfinished job is doubled")
             .isTrue();
         onOpened(offset);
-        resent += isDead ? 0 : 1;
+        if (!isDead) {
+          resent++;
+          newDueTimes.remove(offset);
+        }
       }
     }
 
     private void change() {
       long offset = randomOffset();
-      boolean cancels = random.nextBoolean();
-      if (queue.change(offset, cancels ? NEVER : randomDueMs()) && cancels) {
+      long dueMs = random.nextBoolean() ? NEVER : randomDueMs();
+      if (!queue.change(offset, dueMs)) {
+        return;
+      }
+      newDueTimes.put(offset, dueMs);
+      if (dueMs == NEVER) {
         open.clear((int) offset);
+        cancelled.set((int) offset);
       }
     }
 
@@ -279,7 +302,9 @@ class NoJobLostModelTest {
               .filter(offset -> random.nextBoolean() && queue.publishedDueMs(offset) == 0)
               .boxed()
               .toList();
-      queue.apply(queue.key, new Reschedule(random.nextBoolean() ? 0 : randomDueMs(), offsets));
+      var command = new Reschedule(random.nextBoolean() ? 0 : randomDueMs(), offsets);
+      var result = (RescheduleResult) queue.apply(queue.key, command).orElseThrow();
+      result.offsets().forEach(offset -> newDueTimes.put(offset, command.dueMs()));
     }
 
     private void restartOrRestore() {

@@ -36,6 +36,13 @@ final class QueueInvariants {
         state.scan != null || state.rescheduled.eventCount() == 0,
         "only unscanned jobs are in rescheduled",
         state.rescheduled.lowest());
+    state.deadDueTimes.forEach(range ->
+        require(
+            range
+                .without(state.dead.within(range.first(), range.end(), Integer.MAX_VALUE))
+                .isEmpty(),
+            "a kept due time is a dead letter's",
+            range));
     return true;
   }
 

@@ -9,6 +9,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueResult.ResendInScopeResult;
 import io.ottla.state.queue.QueueResult.ResendResult;
 import io.ottla.state.queue.QueueState.Eviction;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -88,6 +89,23 @@ class ResendTest {
     assertThat(plan.apply(Scope.UNLESS_CANCELLED))
         .isEqualTo(new Plan(List.of(0L, 1L, 3L), 1, 1, 0, 0));
     assertThat(plan.apply(Scope.ALL)).isEqualTo(new Plan(List.of(0L, 1L, 2L, 3L), 1, 0, 0, 0));
+  }
+
+  @Test
+  void deadLetterThatIsCancelledAfterThePlanIsLeftOut() {
+    var jobs = new JobFixture(1 << 20);
+    jobs.open(ScanRules.NONE);
+    jobs.apply(jobs.key, new QueueCommand.Upgrade());
+    List<Long> offsets = Stream.generate(() -> jobs.publish(0)).limit(2).toList();
+    jobs.take(2);
+    jobs.ack(new Ack(AckType.REJECT, 1, 0, 2));
+    Plan plan = jobs.query(view -> Plan.of(view, offsets, Scope.NOT_CANCELLED));
+    jobs.change(0, QueueState.NEVER);
+
+    var result = jobs.apply(jobs.key, new Resend.InScope(plan.offsets(), Scope.NOT_CANCELLED));
+
+    assertThat(result).contains(new ResendInScopeResult(new Plan(List.of(1L), 0, 1, 0, 0)));
+    assertThat(jobs.take(2).delivered()).extracting(DeliveryRange::first).containsExactly(1L);
   }
 
   private static Resend everyOtherOffsetFrom(long first) {
