@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -37,6 +38,33 @@ class JobSelectorsTest {
     assertThat(count("reschedule", selector)).isEqualTo(2);
 
     assertThat(valuesOf(post("take", "'max_events':9"))).containsExactly(0, 2);
+  }
+
+  @Test
+  void scatteredRetriesRunNowWithoutACommandForEach() {
+    queue.publish(String.join(",", Collections.nCopies(200, "{'value':1}")));
+    List<String> leases =
+        post("take", "'max_events':200").get("events").findValuesAsString("lease");
+    List<String> failed =
+        IntStream.range(0, 100).mapToObj(i -> "'" + leases.get(2 * i) + "'").toList();
+    post("ack", "'release':" + failed + ",'delay_ms':600000");
+    double bytesBefore = proposedBytes();
+
+    assertThat(count("reschedule", "'state':'retrying','delay_ms':0")).isEqualTo(100);
+
+    // A command alone has 28 bytes that identify the queue.
+    assertThat(proposedBytes() - bytesBefore).isStrictlyBetween(0.0, 28.0 * failed.size());
+  }
+
+  private static double proposedBytes() {
+    return deployment
+        .api()
+        .get("/metrics?names=ottla_proposal_size_bytes")
+        .text()
+        .lines()
+        .filter(line -> line.startsWith("ottla_proposal_size_bytes_sum"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .sum();
   }
 
   @Test
