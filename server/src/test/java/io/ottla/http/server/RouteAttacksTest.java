@@ -18,7 +18,7 @@ class RouteAttacksTest {
   private static final List<List<String>> RANKS =
       List.of(
           List.of("read:mine"),
-          List.of("describe:mine@mine-*", "describe:*", "register:mine-*"),
+          List.of("describe:mine@mine-*", "describe:*", "describe:*@*", "register:mine-*"),
           List.of("produce:mine@mine-*", "consume:mine@mine-*", "webhook:mine@mine-*"),
           List.of("consume:mine@mine-* produce:mine"),
           List.of("operator"),

@@ -232,10 +232,11 @@ final class RouteSamples {
         404 404:cluster /registry/none/compatibility/subjects/mine-value/versions/1
         404 40401 /registry/main/compatibility/subjects/none/versions/1
         404 40402 /registry/main/compatibility/subjects/mine-value/versions/9
-      [describe:*]
+      [describe:*@*]
       GET /metrics
         400 invalid_request:cluster ?cluster=none
         403 forbidden by:other
+      [describe:*]
       GET /disks
         400 invalid_request:cluster ?cluster=none
       [register:mine-*]
