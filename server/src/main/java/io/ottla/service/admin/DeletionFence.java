@@ -14,7 +14,6 @@ import io.ottla.state.datagroup.DataCommand.FenceAppends;
 import io.ottla.state.metadata.MetadataCommand.DeleteTopic;
 import io.ottla.state.metadata.Topic;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +74,7 @@ final class DeletionFence {
       }
     }
     pending.forEach((group, result) -> results.put(group, result.join()));
-    requireFenced(results.keySet());
+    requireFenced();
   }
 
   private CompletableFuture<CommandResult> submit(
@@ -91,20 +90,24 @@ final class DeletionFence {
     return Duration.ofNanos(deadlineNanos - System.nanoTime());
   }
 
-  /** Fails with a retriable error unless all partitions of the topic reject appends. */
-  void requirePartitionsFenced() {
-    requireFenced(topic.groupOfPartition());
+  /** Fails with a retriable error unless every acknowledged event has reached the topic. */
+  void requireComplete() {
+    if (!isComplete) {
+      throw new ServiceException(
+          ErrorCode.NO_LEADER,
+          "the jobs of topic %s cannot be counted, because a data group is unavailable or has undelivered transactions; retry, or %s"
+              .formatted(topic.name(), QueueLosses.USE_FORCE));
+    }
   }
 
-  private void requireFenced(Collection<Integer> groups) {
-    for (int group : groups) {
-      CommandResult result = results.getOrDefault(group, TIMED_OUT);
+  private void requireFenced() {
+    results.forEach((group, result) -> {
       if (!result.equals(CommandResult.DONE)) {
         throw DataGroup.commandFailed(
                 ErrorCode.NO_LEADER, "data group " + group + " is unavailable", result)
             .exception();
       }
-    }
+    });
   }
 
   /** Counts what the topic contains, writes a restore point, and returns the command. Blocks. */

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class QueueLosses {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLosses.class);
   private static final int MAX_NAMED_QUEUES = 10;
-  static final String USE_FORCE = "use force=true over HTTP, or --force in the CLI";
+  public static final String USE_FORCE = "use force=true over HTTP, or --force in the CLI";
 
   private final ServingCluster cluster;
   private final String operation;
