@@ -48,7 +48,8 @@ class Connection:
 def batch_template(events: int, has_ids: bool) -> bytes:
     """Returns a body in which # stands for the number of the batch. Only the ids are missing without `has_ids`."""
     fields = (f'"id":"order-#-{i}",' if has_ids else "" for i in range(events))
-    return ("[" + ",".join(f'{{{field}"value":{{"order":"#-{i}",{VALUE[1:]}}}' for i, field in enumerate(fields)) + "]").encode()
+    events_json = ",".join(f'{{{field}"value":{{"order":"#-{i}",{VALUE[1:]}}}' for i, field in enumerate(fields))
+    return f'{{"events":[{events_json}]}}'.encode()
 
 
 def publish(connection: Connection, topic: str, template: bytes, number: int) -> Any:

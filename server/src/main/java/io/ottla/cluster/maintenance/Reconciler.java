@@ -1,6 +1,7 @@
 package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.concurrent.IdleTracker;
@@ -143,7 +144,7 @@ public final class Reconciler implements AutoCloseable {
 
   /** Like {@link #isServed}, but also requires each partition to have the topic's configuration. */
   public boolean isConfigured(Topic topic) {
-    PartitionConfig desired = cluster.partitionConfig(topic);
+    PartitionConfig desired = ServingCluster.partitionConfig(topic, cluster.featureLevel());
     return configsMatch(
         topic,
         actual ->
@@ -324,7 +325,7 @@ public final class Reconciler implements AutoCloseable {
             cluster.view().appliedIndex(),
             term,
             leader.changes().definitionChanges(),
-            cluster.featureLevel());
+            featureLevel(leader));
     if (inputs.equals(convergedInputs.get(group.number()))) {
       return Optional.of(List.of());
     }
@@ -334,12 +335,14 @@ public final class Reconciler implements AutoCloseable {
     Optional<Set<UUID>> topicIds =
         pending.beginPass(cluster.view(), term, inputs.featureLevel(), System.nanoTime());
     Map<PartitionId, PartitionConfig> actual = actualConfigs(leader, topicIds);
-    var changes = diffPartitions(group.number(), topicIds, actual, cluster.view());
+    var changes =
+        diffPartitions(group.number(), inputs.featureLevel(), topicIds, actual, cluster.view());
     if (changes.stream().anyMatch(DataCommand.DropPartition.class::isInstance)) {
       if (!cluster.awaitCurrentView()) {
         return Optional.empty();
       }
-      changes = diffPartitions(group.number(), topicIds, actual, cluster.view());
+      changes =
+          diffPartitions(group.number(), inputs.featureLevel(), topicIds, actual, cluster.view());
     }
     pending.completePass(changes.stream().map(OfPartition::topicId).collect(Collectors.toSet()));
     List<DataCommand> commands = new ArrayList<>(changes);
@@ -397,8 +400,9 @@ public final class Reconciler implements AutoCloseable {
    * @param topicIds the topics to compare, or empty for all
    * @param actual the group's partitions of those topics
    */
-  private List<OfPartition> diffPartitions(
+  private static List<OfPartition> diffPartitions(
       int group,
+      int featureLevel,
       Optional<Set<UUID>> topicIds,
       Map<PartitionId, PartitionConfig> actual,
       ClusterView view) {
@@ -414,7 +418,7 @@ public final class Reconciler implements AutoCloseable {
       }
     }
     for (Topic topic : topics) {
-      PartitionConfig config = cluster.partitionConfig(topic);
+      PartitionConfig config = ServingCluster.partitionConfig(topic, featureLevel);
       for (int partition = 0; partition < topic.partitions(); partition++) {
         PartitionId id = new PartitionId(topic.id(), partition);
         if (view.identity().orElseThrow().parentCount() > 0
@@ -451,5 +455,12 @@ public final class Reconciler implements AutoCloseable {
       monitor.notifyAll();
     }
     wakeupSignal.signal();
+  }
+
+  /** This node may have missed an upgrade, and must not return to the short window of ids. */
+  private int featureLevel(LeaderReplica leader) {
+    return leader.eventIds().logs().isEmpty()
+        ? cluster.featureLevel()
+        : Math.max(cluster.featureLevel(), FeatureLevel.V2_0);
   }
 }

@@ -9,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
-import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,9 +29,12 @@ final class EventChecksum {
   private static final long MIX_MULTIPLIER = 0x9e3779b97f4a7c15L; // 2^64 / golden ratio, odd
   private static final int NULL_LENGTH = -1;
 
+  /** Smaller parts are collected, because each update of a checksum has a fixed cost. */
+  private static final int SCRATCH_BYTES = 512;
+
   private final CRC32 crc32 = new CRC32();
   private final CRC32C crc32c = new CRC32C();
-  private final ByteBuffer scratch = ByteBuffer.allocate(Long.BYTES);
+  private final ByteBuffer scratch = ByteBuffer.allocate(SCRATCH_BYTES);
 
   /**
    * Returns the line number and running checksum after one more event.
@@ -40,8 +42,6 @@ final class EventChecksum {
    * @param line the zero-based index of the event in its request or stream
    */
   Mark advance(Mark previous, long line, Event event) {
-    crc32.reset();
-    crc32c.reset();
     addLong(line);
     add(event.submittedKey());
     add(event.submittedValue());
@@ -55,7 +55,7 @@ final class EventChecksum {
     if (event.delayMs() > 0) {
       addLong(event.delayMs());
     }
-    long eventChecksum = crc32.getValue() << 32 | crc32c.getValue();
+    long eventChecksum = finish();
     return new Mark(
         line, (Long.rotateLeft(previous.checksum(), 23) ^ eventChecksum) * MIX_MULTIPLIER);
   }
@@ -67,8 +67,6 @@ final class EventChecksum {
    * tracing headers do.
    */
   long checksumWithId(byte[] id, Event event) {
-    crc32.reset();
-    crc32c.reset();
     add(ByteBuffer.wrap(id));
     add(event.submittedKey());
     add(event.submittedValue());
@@ -76,7 +74,7 @@ final class EventChecksum {
     if (delayOrDueMs != DueTime.NONE) {
       addLong(delayOrDueMs);
     }
-    return crc32.getValue() << 32 | crc32c.getValue();
+    return finish();
   }
 
   /**
@@ -84,36 +82,47 @@ final class EventChecksum {
    * partition.
    */
   long checksumOfDestination(String topic, Event event) {
-    crc32.reset();
-    crc32c.reset();
     add(ByteBuffer.wrap(topic.getBytes(StandardCharsets.UTF_8)));
     addInt(event.partition() == null ? -1 : event.partition());
-    return crc32.getValue() << 32 | crc32c.getValue();
+    return finish();
   }
 
   private void add(@Nullable ByteBuffer bytes) {
     addInt(bytes == null ? NULL_LENGTH : bytes.remaining());
-    if (bytes != null) {
-      add(crc32, bytes);
-      add(crc32c, bytes);
+    if (bytes != null && bytes.remaining() <= scratch.remaining()) {
+      scratch.put(scratch.position(), bytes, bytes.position(), bytes.remaining());
+      scratch.position(scratch.position() + bytes.remaining());
+    } else if (bytes != null) {
+      flush();
+      crc32.update(bytes.duplicate());
+      crc32c.update(bytes.duplicate());
     }
   }
 
-  private static void add(Checksum checksum, ByteBuffer bytes) {
-    checksum.update(bytes.duplicate());
-  }
-
   private void addLong(long value) {
-    addScratch(scratch.clear().putLong(value));
+    addInt((int) (value >> Integer.SIZE));
+    addInt((int) value);
   }
 
   private void addInt(int value) {
-    addScratch(scratch.clear().putInt(value));
+    if (scratch.remaining() < Integer.BYTES) {
+      flush();
+    }
+    scratch.putInt(value);
   }
 
-  private void addScratch(ByteBuffer buffer) {
-    ByteBuffer bytes = buffer.flip();
-    add(crc32, bytes);
-    add(crc32c, bytes);
+  private void flush() {
+    crc32.update(scratch.array(), 0, scratch.position());
+    crc32c.update(scratch.array(), 0, scratch.position());
+    scratch.clear();
+  }
+
+  /** Returns the checksum of what has been added, and starts the next. */
+  private long finish() {
+    flush();
+    long checksum = crc32.getValue() << 32 | crc32c.getValue();
+    crc32.reset();
+    crc32c.reset();
+    return checksum;
   }
 }

@@ -25,6 +25,7 @@ import io.ottla.state.producer.IdHash;
 import io.ottla.state.producer.IdWindow;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -58,6 +59,7 @@ final class IdDedupSender {
   private final boolean hasIdLogs;
   private final AppendErrors errors;
   private final EventChecksum checksum = new EventChecksum();
+  private final MessageDigest sha256 = IdHash.newDigest();
 
   /** All events in input order. */
   private final List<PendingEvent> events = new ArrayList<>();
@@ -239,7 +241,7 @@ final class IdDedupSender {
       return new Fingerprint(Fingerprint.NO_ID, 0, timestampOf(event));
     }
     byte[] id = event.id().getBytes(StandardCharsets.UTF_8);
-    IdHash hash = IdHash.of(id);
+    IdHash hash = IdHash.of(id, sha256);
     return new Fingerprint(
         hash.high(),
         checksum.checksumWithId(id, event),

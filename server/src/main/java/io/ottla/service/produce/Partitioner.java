@@ -51,7 +51,8 @@ public final class Partitioner {
       return event.partition();
     }
     if (event.key() == null && event.id() != null) {
-      return partitionForKey(StandardCharsets.UTF_8.encode(event.id()), partitionCount);
+      return partitionForKey(
+          ByteBuffer.wrap(event.id().getBytes(StandardCharsets.UTF_8)), partitionCount);
     }
     return event.key() == null && producer.isPresent()
         ? Math.floorMod(firstPosition(producer.get()) + line, partitionCount)

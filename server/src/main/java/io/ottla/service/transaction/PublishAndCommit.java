@@ -230,6 +230,7 @@ public final class PublishAndCommit {
       if (request.idempotencyKey().isEmpty() || cluster.featureLevel() < FeatureLevel.V2_0) {
         return Optional.empty();
       }
+      var _ = coordinator.state(); // Fails at once if another node must handle the request.
       // A key has no line break.
       String ownedKey = request.idempotencyKey().get() + "\n" + owner.id();
       var query =

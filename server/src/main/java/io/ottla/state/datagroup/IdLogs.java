@@ -86,6 +86,10 @@ public final class IdLogs implements StateComponent {
     this.keyOwner = new PartitionId(KEYS_ID, group);
   }
 
+  public boolean isEmpty() {
+    return byOwner.isEmpty();
+  }
+
   /** Returns all logs. */
   public List<IdLog> all() {
     return byOwner.values().stream().map(OpenLog::ids).toList();

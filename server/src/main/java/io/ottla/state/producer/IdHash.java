@@ -21,12 +21,21 @@ public record IdHash(long high, int extension) {
 
   /** Returns the hash of an id. */
   public static IdHash of(byte[] id) {
+    return of(id, newDigest());
+  }
+
+  /** Like {@link #of(byte[])}, with the result of {@link #newDigest}, which can be used again. */
+  public static IdHash of(byte[] id, MessageDigest sha256) {
+    ByteBuffer digest = ByteBuffer.wrap(sha256.digest(id));
+    long high = digest.getLong();
+    int extension = digest.getInt();
+    boolean isReserved = extension == NO_EXTENSION || extension == RESERVED_EXTENSION;
+    return new IdHash(high == 0 ? ~high : high, isReserved ? ~extension : extension);
+  }
+
+  public static MessageDigest newDigest() {
     try {
-      ByteBuffer digest = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(id));
-      long high = digest.getLong();
-      int extension = digest.getInt();
-      boolean isReserved = extension == NO_EXTENSION || extension == RESERVED_EXTENSION;
-      return new IdHash(high == 0 ? ~high : high, isReserved ? ~extension : extension);
+      return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java platform provides SHA-256", e);
     }

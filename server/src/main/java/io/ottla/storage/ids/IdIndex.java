@@ -52,6 +52,9 @@ final class IdIndex {
   /** This many of the newest blocks are scanned instead of indexed. */
   private static final int MAX_SCANNED_BLOCKS = 32;
 
+  /** This many are left to the first lookup, so that a follower merges less. */
+  private static final int MAX_DEFERRED_BLOCKS = 512;
+
   /** The most blocks that are indexed at once. Their entries take up to 2 MiB. */
   private static final int MAX_BLOCKS_PER_STEP = 1024;
 
@@ -114,9 +117,9 @@ final class IdIndex {
     lock.lock();
     try {
       load();
-      for (var gap = findGap(fromOffset, toOffset);
+      for (var gap = findGap(fromOffset, toOffset, MAX_SCANNED_BLOCKS);
           gap.isPresent();
-          gap = findGap(fromOffset, toOffset)) {
+          gap = findGap(fromOffset, toOffset, MAX_SCANNED_BLOCKS)) {
         if (gap.get().to() - gap.get().from() > MAX_BLOCKS_PER_STEP) {
           throw new IOException("their index is being rebuilt");
         }
@@ -171,7 +174,7 @@ final class IdIndex {
         merging = nextMerge(reserveBytes);
         inputs = merging;
         if (inputs.isEmpty()) {
-          Optional<Gap> gap = findGap(blocks.intactFrom(), log.endOffset());
+          Optional<Gap> gap = findGap(blocks.intactFrom(), log.endOffset(), MAX_DEFERRED_BLOCKS);
           if (gap.isPresent()) {
             fill(gap.get());
           }
@@ -210,8 +213,8 @@ final class IdIndex {
     return IndexDirectory.mergeable(usable, next, maxEntries, IndexFile.MAX_FILTERED_OFFSETS);
   }
 
-  /** Returns the first gap in a range, unless it is at the end and may be scanned. */
-  private Optional<Gap> findGap(long fromOffset, long toOffset) {
+  /** Returns the first gap in a range, unless it is at the end and short. */
+  private Optional<Gap> findGap(long fromOffset, long toOffset, int maxTailBlocks) {
     long reached = fromOffset;
     for (Header file : files) {
       if (file.baseOffset() > reached) {
@@ -219,7 +222,7 @@ final class IdIndex {
       }
       reached = Math.max(reached, file.nextOffset());
     }
-    return toOffset - reached > MAX_SCANNED_BLOCKS
+    return toOffset - reached > maxTailBlocks
         ? Optional.of(new Gap(reached, toOffset))
         : Optional.empty();
   }

@@ -140,9 +140,10 @@ public final class IdLog {
 
   /** Returns the guarded time after which {@link #expire} has an effect, or the maximum. */
   public long nextExpiryMs(long windowMs, long segmentMs) {
-    SegmentSummary oldest = log.segments(0, 0).getFirst();
+    long startOffset = log.startOffset();
+    SegmentSummary oldest = log.segments(startOffset, startOffset).getFirst();
     return Math.min(
-        oldest.sizeBytes() == 0 ? Long.MAX_VALUE : oldest.lastAppendTimeMs() + windowMs,
+        startOffset == log.endOffset() ? Long.MAX_VALUE : oldest.lastAppendTimeMs() + windowMs,
         tailDueMs(segmentMs));
   }
 

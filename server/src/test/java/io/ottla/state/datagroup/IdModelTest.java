@@ -118,7 +118,6 @@ class IdModelTest {
       pending.add(pending.getFirst());
     }
     for (int attempt = 0; !pending.isEmpty(); attempt++) {
-      assertThat(attempt).as("seed %d", seed).isLessThan(10);
       List<DataCommand> commands = new ArrayList<>(pending.stream().map(this::toAppend).toList());
       Map<Integer, CommandResult> known = leader.stateMachine.checkIds(commands, nowMs);
       if (attempt == 0 && known.isEmpty() && random.nextInt(10) == 0) {
@@ -137,6 +136,7 @@ class IdModelTest {
         } else {
           assertThat(((CommandResult.NotAppended) results.get(i)).reason())
               .isEqualTo(CommandResult.Reason.IDS_NOT_CHECKED);
+          assertThat(attempt).as("seed %d: %s", seed, results.get(i)).isLessThan(10);
           remaining.add(request);
           repair(leader);
         }
@@ -438,6 +438,7 @@ class IdModelTest {
 
   private void repair(RestartableReplica replica) throws IOException {
     for (PartitionReplica log : replica.stateMachine.eventIds().logs().replicas()) {
+      log.repair().retryRepairs();
       var result = log.repair().scrub(Optional.empty(), Long.MAX_VALUE);
       assertThat(result.repairedCount()).as("seed %d", seed).isEqualTo(result.corruptCount());
     }

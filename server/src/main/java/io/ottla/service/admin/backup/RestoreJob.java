@@ -2,6 +2,7 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueConstraints;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.backup.restore.ReplayedCluster;
 import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.cluster.runtime.LeaderEpochFence;
@@ -278,7 +279,7 @@ final class RestoreJob {
       return false;
     }
     // Disable retention and compaction until the partition is fully restored.
-    PartitionConfig config = cluster.partitionConfig(topic);
+    PartitionConfig config = ServingCluster.partitionConfig(topic, cluster.featureLevel());
     PartitionConfig configWithoutCleanup =
         new PartitionConfig(
             config.segmentBytes(),
