@@ -55,6 +55,9 @@ class IdModelTest {
   private static final long STEP_SECONDS = 31 * 86_400 / STEPS;
   private static final int CHILD = 4;
 
+  /** An id whose job is cancelled and published again all the time. */
+  private static final long REUSED_HASH = 7;
+
   private final long seed = Seeds.current();
   private final Random random = new Random(seed);
   private final List<Entry> journal = new ArrayList<>();
@@ -191,7 +194,9 @@ class IdModelTest {
     boolean repeats = random.nextBoolean() && !events.isEmpty();
     while (ids.size() < count) {
       var id = new Fingerprint(random.nextLong(), random.nextLong(), nowMs, 2);
-      if (repeats && random.nextInt(3) == 0) {
+      if (random.nextInt(20) == 0) {
+        id = new Fingerprint(REUSED_HASH, 1, random.nextInt(20), 2);
+      } else if (repeats && random.nextInt(3) == 0) {
         id =
             vary(events.get(events.size() - 1 - random.nextInt(1 + random.nextInt(events.size()))));
       }
@@ -233,6 +238,9 @@ class IdModelTest {
     }
     for (int i = 0; i < 4; i++) {
       long offset = end - 1 - random.nextLong(Math.min(end - start, 200));
+      for (Stored event : i == 0 ? model.events : List.<Stored>of()) {
+        offset = event.id().idHash() == REUSED_HASH ? Math.max(start, event.offset()) : offset;
+      }
       var cancel = new QueueCommand.ChangeJob(offset, Long.MAX_VALUE, -1);
       apply(new DataCommand.OfQueue(new QueueKey(topic, 0, 9), cancel));
       model.removeJobs(offset, offset + 1, JobLoss.CANCELLED);
@@ -242,10 +250,13 @@ class IdModelTest {
       apply(new DataCommand.AdvanceLogStartOffset(topic, 0, offset));
       model.removeJobs(start, offset, JobLoss.DISCARDED_OR_EXPIRED);
     } else if (random.nextInt(10) == 0) {
-      long lostEnd = Math.min(end, offset + 1 + random.nextInt(100));
-      apply(new DataCommand.OfQueue(new QueueKey(topic, 0, 0), new GiveUp(offset, lostEnd, 0)));
-      model.removeJobs(offset, lostEnd, JobLoss.EVENT_LOST);
+      giveUp(offset, Math.min(end, offset + 1 + random.nextInt(100)));
     }
+  }
+
+  private void giveUp(long first, long end) throws IOException {
+    apply(new DataCommand.OfQueue(new QueueKey(topic, 0, 0), new GiveUp(first, end, 0)));
+    models.getFirst().removeJobs(first, end, JobLoss.EVENT_LOST);
   }
 
   private void maintain() throws IOException {
@@ -353,10 +364,15 @@ class IdModelTest {
     }
   }
 
-  /** Restores the topic under a new id, without its newest events. */
+  /** Restores the topic under a new id, up to the middle of some lost events. */
   private void restoreTopic() throws IOException {
     UUID source = topic;
-    long[] ends = {partition(0).endOffset() * 19 / 20, partition(1).endOffset()};
+    long oldEnd = partition(0).endOffset();
+    long lostFrom = Math.max(partition(0).startOffset(), oldEnd - 200);
+    if (lostFrom < oldEnd) {
+      giveUp(lostFrom, oldEnd);
+    }
+    long[] ends = {Math.min(lostFrom + 10, oldEnd), partition(1).endOffset()};
     List<List<IdRecord>> records = List.of(new ArrayList<>(), new ArrayList<>());
     for (int partition = 0; partition < 2; partition++) {
       var id = new PartitionId(source, partition);

@@ -35,6 +35,7 @@ class IdLogTest {
   @TempDir private Path directory;
   private PartitionLog segments;
   private IdLog log;
+  private int term = 1;
 
   @BeforeEach
   void open() throws IOException {
@@ -123,6 +124,19 @@ class IdLogTest {
   }
 
   @Test
+  void indexOfALogThatHasDivergedIsNotUsed() throws IOException {
+    append(2_000, 32);
+    assertFound(appended.getFirst());
+    close();
+    open();
+    term++;
+
+    append(2_000, 32);
+
+    assertFound(appended.get(appended.size() * 3 / 4));
+  }
+
+  @Test
   void onlyRetainedRecordsAreKnownWithoutALookup() throws IOException {
     log = new IdLog(disk, segments, new UUID(1, 2), IdLog.Tail.empty(0), 100);
 
@@ -138,7 +152,7 @@ class IdLogTest {
     for (int i = 0; i < count; i += perEntry) {
       List<IdRecord> records =
           random.longs(perEntry).mapToObj(hash -> new IdRecord(hash, 2, NOW_MS, 3, 4, 5)).toList();
-      log.append(records, 1, NOW_MS);
+      log.append(records, term, NOW_MS);
       appended.addAll(records);
     }
   }
