@@ -10,9 +10,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
@@ -79,6 +82,25 @@ class MultiNodeCorruptionTest {
     flipBit(leader(), 0);
 
     assertThat(read(0).ok(200).toString().contains(value)).isTrue();
+  }
+
+  @Test
+  void idsAreRepairedFromAnotherNode() throws IOException {
+    topic = "ids";
+    createTopic();
+    String events =
+        IntStream.range(0, 100)
+            .mapToObj(i -> "{\"id\":\"" + i + "\",\"value\":0}")
+            .collect(Collectors.joining(",", "[", "]"));
+    nodes.api(1).post("/events?topic=ids", events).ok(201);
+    Path file = brokerDirectory(leader()).resolve("topics/ids-0.ids/00000000000000000000.log");
+    byte[] intact = Files.readAllBytes(file);
+    Files.write(file, new byte[intact.length / 2], StandardOpenOption.WRITE);
+
+    JsonNode retry = nodes.api(1).post("/events?topic=ids", events).ok(201);
+
+    assertThat(retry.get("repeated_count").asInt()).isEqualTo(100);
+    assertThat(file).hasBinaryContent(intact);
   }
 
   @Test

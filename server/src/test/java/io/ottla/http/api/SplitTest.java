@@ -5,8 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.node.membership.Build;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -86,6 +88,45 @@ class SplitTest {
         .isTrue();
 
     assertStateSurvivesRestart();
+  }
+
+  @Test
+  void keyOfATransactionIsFoundAfterItsInputHasMoved() {
+    send("POST", "/topic", "{'name':'t','partitions':6}");
+    publish(0, "{'partition':#,'value':0}", "");
+    List<String> transactions = commitJobsWithKeys();
+
+    await().untilAsserted(() -> send("PATCH", "/cluster/c1", "{'num_brokers':6}").ok(200));
+    await()
+        .until(() ->
+            send("GET", "/topic/t", null).json().findValues("leader").stream()
+                .anyMatch(leader -> leader.asInt(0) > 3));
+
+    assertThat(transactions).allMatch(body -> transact(body).path("repeated").asBoolean());
+  }
+
+  /** Returns one committed transaction for each partition, which accepts a job of it. */
+  private List<String> commitJobsWithKeys() {
+    send("POST", "/topic", "{'name':'out','partitions':1}");
+    send("POST", "/queue", "{'name':'k','topics':['t'],'from':'earliest','lease_ms':600000}");
+    List<String> transactions = new ArrayList<>();
+    for (int i = 0; i < PARTITIONS; i++) {
+      String take = "{'id':'k" + i + "','wait_ms':50000}";
+      JsonNode lease = send("POST", "/queue/k/take", take).ok(200).get("lease");
+      transactions.add("{'queue':'k','accept':" + lease + ",'events':[{'topic':'out','value':1}]}");
+      transact(transactions.getLast());
+    }
+    return transactions;
+  }
+
+  private JsonNode transact(String body) {
+    byte[] json = body.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    String key = Integer.toString(body.hashCode());
+    return await()
+        .until(
+            () -> nodes.api(1).post("/transaction", json, "Idempotency-Key", key),
+            response -> response.status() == 201)
+        .json();
   }
 
   private void assertStateSurvivesRestart() throws Exception {
