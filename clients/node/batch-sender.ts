@@ -26,8 +26,6 @@ type Failures = Map<PendingEvent, OttlaError>;
 type SenderOptions = {
   batchBytes: number;
   signal: AbortSignal | undefined;
-  /** Whether the events are a producer's. No caller waits for them, so they may wait at a limit beyond a timeout that was set. */
-  isBuffered?: boolean;
   onAppended?(event: PendingEvent, partition: number): void;
   onFailure?(error: unknown): void;
 };
@@ -67,8 +65,6 @@ export class BatchSender {
   readonly #topic: string;
   readonly #path: string;
   readonly #options: SenderOptions;
-  /** When the limit on ids last delayed a batch. The deadline of the events behind that batch starts no earlier. */
-  #idLimitAtMs = -Infinity;
 
   constructor(transport: Transport, topic: string, options: SenderOptions) {
     this.batchBytes = options.batchBytes;
@@ -88,11 +84,9 @@ export class BatchSender {
     return this.#deliver(batch, startMs).catch((error) => batch.forEach((event) => this.#reject(event, error)));
   }
 
-  /** The server recognizes a retry only for a limited time, so the deadline of an event that may be appended never moves. */
-  startCall(batch: PendingEvent[], startMs: number): Call {
-    const mayBeAppended = batch.some((event) => event.mayBeAppended);
-    const call = this.#transport.call({ signal: this.#options.signal }, mayBeAppended ? startMs : Math.max(startMs, this.#idLimitAtMs));
-    return this.#options.isBuffered ? { ...call, waitsAtLimits: true } : call;
+  /** Starts the deadline of a batch at a value of `performance.now()`. */
+  startCall(startMs: number): Call {
+    return this.#transport.call({ signal: this.#options.signal }, startMs);
   }
 
   #reject(event: PendingEvent, error: unknown): void {
@@ -109,7 +103,7 @@ export class BatchSender {
     if (batch.length === 0) return;
     // The parts of a split batch may still exceed the size that their predecessors have found.
     if (batch.length > 1 && sizeOf(batch) > this.batchBytes) return this.#deliverHalves(batch, startMs);
-    const call = this.startCall(batch, startMs);
+    const call = this.startCall(startMs);
     const failed = batch.some((event) => event.hasId)
       ? await this.#postWithIds(batch, call)
       : await withSequence(this.#topic, (sequence) => this.#postWithRetries(batch, call, sequence));
@@ -126,9 +120,6 @@ export class BatchSender {
       await this.#deliver(events, call.deadline.startMs);
     } else if (events.length > 1 && [400, 413, 422].includes(rejection?.status ?? 0)) {
       // One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
-      await this.#deliverHalves(events, call.deadline.startMs);
-    } else if (batch.length > 1 && isAtIdLimit(failed)) {
-      // A large batch may never fit, so only a single event waits.
       await this.#deliverHalves(events, call.deadline.startMs);
     } else {
       failed.forEach((error, event) => this.#reject(event, copyError(error, { may_be_appended: event.mayBeAppended })));
@@ -154,15 +145,12 @@ export class BatchSender {
 
   /** Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has only the failed events. */
   async #postWithRetries(batch: PendingEvent[], call: Call, sequence?: Sequence): Promise<Failures> {
-    const canSplit = batch.length > 1;
     let failed: Failures = new Map();
     const attempt = async (send: Send) => {
-      const wasAtIdLimit = isAtIdLimit(failed);
       failed = await this.#post(send, batch, sequence);
-      if (wasAtIdLimit || isAtIdLimit(failed)) this.#idLimitAtMs = performance.now();
       if (!sequence) batch = [...failed.keys()];
       const error = [...failed.values()].find((each) => each.retriable);
-      if (!error || (sequence && isSequenceRefused(failed)) || (canSplit && isAtIdLimit(failed))) return;
+      if (!error || (sequence && isSequenceRefused(failed))) return;
       throw copyError(error, { may_be_appended: batch.some((event) => event.mayBeAppended) });
     };
     try {
@@ -203,10 +191,6 @@ export class BatchSender {
 function isSequenceRefused(failed: Failures): boolean {
   const isFull = [...failed.values()].some((error) => error.code === 'too_many_producers');
   return isFull && [...failed.keys()].every((event) => !event.mayBeAppended);
-}
-
-function isAtIdLimit(failed: Failures): boolean {
-  return [...failed.values()].some((error) => error.code === 'too_many_ids');
 }
 
 /** An event above its topic's limit says nothing about the size of requests. */

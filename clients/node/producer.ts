@@ -53,7 +53,6 @@ export class Producer {
     this.#sender = new BatchSender(transport, topic, {
       batchBytes,
       signal: this.#signal,
-      isBuffered: true,
       onAppended: (event, partition) => {
         if (this.#lanes.isMisrouted(event, partition)) this.#partitionCountExpiresAtMs = -Infinity;
       },
@@ -124,7 +123,7 @@ export class Producer {
     await this.#sender.send(batch, dueAtMs);
     for (const event of batch) this.#bufferedBytes -= event.sizeBytes;
     for (const resolve of this.#spaceWaiters.splice(0)) resolve();
-    if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount(this.#sender.startCall(batch, dueAtMs));
+    if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount(this.#sender.startCall(dueAtMs));
     lane.inFlight = [];
     this.#sendDueBatches();
   }

@@ -13,8 +13,7 @@ export interface Options {
   cluster?: string;
   /**
    * The deadline of a call, including its retries, in milliseconds. Default: 120,000. Streams, consumers and workers have none. The
-   * default starts again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the events. A deadline that is
-   * set starts again only for the events of a `producer`.
+   * default starts again for a transaction after `too_many_producers`, unless an attempt may have committed it.
    */
   timeoutMs?: number;
   /** Receives warnings about retried requests, failed sends and jobs, and lost leases. Default: `console.warn`. */
@@ -39,9 +38,6 @@ export type Send = <T>(request: Request) => Promise<T>;
 type Visit = { retryAtMs: number; cause?: string };
 
 const MAX_ATTEMPT_MS = 30_000;
-
-/** The codes of the limits that free their space as time passes. */
-const TRANSIENT_LIMITS = ['too_many_ids', 'too_many_producers'];
 
 /** Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. See docs/internals/retries.md. */
 export class Transport {
@@ -92,7 +88,7 @@ export class Transport {
 
   /**
    * Repeats `attempt` after retriable errors, until the deadline. The final error's `mayBeAppended` covers all attempts. This is the only
-   * retry loop of the library. With `waitsAtLimits`, the deadline starts again after a wait at a transient limit, unless an attempt may
+   * retry loop of the library. With `waitsAtLimits`, the deadline starts again after `too_many_producers`, unless an attempt may
    * have taken effect.
    */
   async retry<T>(attempt: (send: Send) => Promise<T>, call: Call): Promise<T> {
@@ -112,7 +108,7 @@ export class Transport {
         // An earlier error says more than an attempt that the deadline has cut short.
         if (!lastError || error.code !== 'no_response' || deadline.remainingMs > 0) lastError = error;
       }
-      const waitsAtLimit = call.waitsAtLimits && !mayBeAppended && TRANSIENT_LIMITS.includes(lastError.code);
+      const waitsAtLimit = call.waitsAtLimits && !mayBeAppended && lastError.code === 'too_many_producers';
       if (lastError.retriable && (waitsAtLimit || deadline.remainingMs > 0)) {
         this.#logIfNew(lastError, visit);
         const retryAtMs = visits.get(this.#endpoints[0])?.retryAtMs ?? 0;

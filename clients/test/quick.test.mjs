@@ -376,72 +376,38 @@ describe('a producer', () => {
   });
 });
 
-describe('the limit on ids', () => {
+describe('the limit on producers', () => {
   /** Starts a stub whose clock advances by 80 s with each rejection, so that two of them exceed the default deadline. */
   async function startLimitedStub(t, respond, options) {
     const now = performance.now.bind(performance);
     let aheadMs = 0;
     t.mock.method(performance, 'now', () => now() + aheadMs);
-    const ids = [];
-    const refuse = (code = 'too_many_ids') => ((aheadMs += 80_000), problem(429, code, true));
-    const store = (request) => (ids.push(...request.body.events.map((event) => Number(event.id))), stored(request));
-    return { ids, ...(await startStub(t, (request, index) => respond({ request, index, refuse, store }), options)) };
+    const refuse = (code = 'too_many_producers') => ((aheadMs += 80_000), problem(429, code, true));
+    return startStub(t, (request, index) => respond({ index, refuse }), options);
   }
 
-  const sendAll = (producer, count) => [...range(count).map((id) => producer.send({ id: String(id) })), producer.flush()];
-
-  it('delays a refused event and those behind it beyond the deadline, in order', async (t) => {
-    const { ottla, ids } = await startLimitedStub(t, ({ request, index, refuse, store }) => (index < 4 ? refuse() : store(request)));
-    await Promise.all(sendAll(ottla.producer('t', { batchBytes: 30 }), 9));
-    assert.deepEqual(ids, range(9));
+  it('delays a transaction beyond the deadline, unless it may be committed', async (t) => {
+    const replies = { 2: json({ committed: true }), 3: gatewayError() };
+    const { ottla } = await startLimitedStub(t, ({ index, refuse }) => replies[index] ?? refuse());
+    await ottla.transaction([{ topic: 't' }]);
+    await assert.rejects(ottla.transaction([{ topic: 't' }]), { code: 'too_many_producers', mayBeAppended: true });
   });
-
-  it('lets a batch that never fits through in parts', async (t) => {
-    const respond = ({ request, refuse, store }) => (request.body.events.length > 2 ? refuse() : store(request));
-    const { ottla, ids } = await startLimitedStub(t, respond);
-    await Promise.all(sendAll(ottla.producer('t'), 9));
-    assert.deepEqual(ids, range(9));
-  });
-
-  it('leaves time to retry a lost response after a long wait', async (t) => {
-    const respond = ({ request, index, refuse, store }) => (index < 2 ? refuse() : index === 2 ? gatewayError() : store(request));
-    const { ottla } = await startLimitedStub(t, respond);
-    await ottla.publish('t', { id: '0' });
-  });
-
-  it('does not extend the deadline of events that may be stored', async (t) => {
-    const { ottla, requests } = await startLimitedStub(t, ({ index, refuse }) => (index === 0 ? gatewayError() : refuse()));
-    const results = await Promise.allSettled(sendAll(ottla.producer('t'), 2));
-    assert.deepEqual(results.slice(0, 2).map(({ reason }) => reason.mayBeAppended), [true, true]);
-    assert.equal(requests.length, 3);
-  });
-
-  for (const code of ['too_many_ids', 'too_many_producers']) {
-    it(`delays a transaction after ${code}, unless it may be committed`, async (t) => {
-      const replies = { 2: json({ committed: true }), 3: gatewayError() };
-      const { ottla } = await startLimitedStub(t, ({ index, refuse }) => replies[index] ?? refuse(code));
-      await ottla.transaction([{ topic: 't' }]);
-      await assert.rejects(ottla.transaction([{ topic: 't' }]), { code, mayBeAppended: true });
-    });
-  }
 
   it('fails a call at a timeout that was set', async (t) => {
-    const respond = ({ index, refuse }) => (index < 4 ? refuse() : problem(400, 'too_late', false));
+    const respond = ({ index, refuse }) => (index < 2 ? refuse() : problem(400, 'too_late', false));
     const { ottla } = await startLimitedStub(t, respond, { timeoutMs: 120_000 });
-    await assert.rejects(ottla.publish('t', { id: '0' }), { code: 'too_many_ids', mayBeAppended: false });
-    await assert.rejects(ottla.transaction([{ topic: 't' }], { id: '0' }), { code: 'too_many_ids', mayBeAppended: false });
+    await assert.rejects(ottla.transaction([{ topic: 't' }]), { code: 'too_many_producers', mayBeAppended: false });
   });
 
-  it('delays a producer beyond a timeout that was set', async (t) => {
-    const respond = ({ request, index, refuse, store }) => (index < 3 ? refuse() : store(request));
-    const { ottla, ids } = await startLimitedStub(t, respond, { timeoutMs: 120_000 });
-    await Promise.all(sendAll(ottla.producer('t'), 1));
-    assert.deepEqual(ids, [0]);
+  it('is the only one that extends the deadline', async (t) => {
+    const respond = ({ index, refuse }) => (index < 2 ? refuse('too_many_ids') : problem(400, 'too_late', false));
+    const { ottla } = await startLimitedStub(t, respond);
+    await assert.rejects(ottla.publish('t', { id: '0' }), { code: 'too_many_ids', mayBeAppended: false });
   });
 
   it('does not delay a cancellation', async (t) => {
     const stop = new AbortController();
-    const rejection = problem(429, 'too_many_ids', true, { 'Retry-After': '60' });
+    const rejection = problem(429, 'too_many_producers', true, { 'Retry-After': '60' });
     const { ottla, requests } = await startStub(t, () => rejection, { warn: () => stop.abort() });
     await assert.rejects(ottla.publish('t', { id: '0' }, { signal: stop.signal }), { name: 'AbortError' });
     assert.equal(requests.length, 1);

@@ -70,7 +70,7 @@ class SendManyTest(StubTest):
         self.assertEqual([[each.offset for each in receipts], retry.body, self.server.values], [[7, 0], first.body, ["a\n{", "b"]])
 
     def test_gives_each_event_its_own_id_if_the_server_has_no_space_for_a_sequence(self):
-        self.server.reply_with(problem(429, "too_many_producers", retriable=True), problem(429, "too_many_ids", retriable=True))
+        self.server.reply_with(problem(429, "too_many_producers", retriable=True), problem(503, "not_ready", retriable=True))
         self.ottla.producer("t").send_many(range(4)).result(TIMEOUT)
 
         self.assertEqual(len({each["id"] for each in self.server.requests[1].body["events"]}), 4)

@@ -480,7 +480,7 @@ class ProducerTest(StubTest):
         self.server.until(lambda: sorted(self.server.values) == ["event", "log"])
 
 
-class IdLimitTest(StubTest):
+class ProducerLimitTest(StubTest):
     """The clock advances by ten seconds with each rejection, so that three of them exceed the timeout."""
 
     def setUp(self):
@@ -491,7 +491,7 @@ class IdLimitTest(StubTest):
         self.ahead = 0
         self.enterContext(patch("time.monotonic", lambda: monotonic() + self.ahead))
 
-    def refuse(self, code="too_many_ids"):
+    def refuse(self, code):
         self.ahead += 10
         return problem(429, code, retriable=True)
 
@@ -500,58 +500,26 @@ class IdLimitTest(StubTest):
         remaining = iter(replies)
         self.server.respond = lambda request: self.refuse(reply) if isinstance(reply := next(remaining, None), str) else reply
 
-    def send_all(self, count, **options):
-        with self.ottla.producer("t", linger=3600, **options) as producer:
-            for number in range(count):
-                producer.send(number, id=str(number))
-
-    def test_delays_a_refused_event_and_those_behind_it_beyond_the_timeout_in_order(self):
-        self.reply_in_turn(*["too_many_ids"] * 4)
-        self.send_all(9, batch_bytes=50, buffer_bytes=150)
-        self.assertEqual(self.server.values, list(range(9)))
-
-    def test_sends_a_batch_that_never_fits_in_parts(self):
-        self.server.respond = lambda request: self.refuse() if len(request.body["events"]) > 2 else None
-        self.send_all(9)
-        self.assertEqual(self.server.values, list(range(9)))
-
-    def test_leaves_time_to_retry_a_lost_response_after_a_long_wait(self):
-        self.reply_in_turn(*["too_many_ids"] * 3, Reply(502))
-        self.ottla.publish("t", 1, id="1")
-
-    def test_does_not_extend_the_deadline_of_events_that_may_be_stored(self):
-        self.reply_in_turn(Reply(502), *["too_many_ids"] * 3)
-        with self.assert_fails(may_be_appended=True):
-            self.send_all(2)
-        self.assertEqual(self.server.values, [])
-
     def test_delays_a_transaction_unless_it_may_be_committed(self):
-        for code in "too_many_ids", "too_many_producers":
-            self.reply_in_turn(*[code] * 3, {"committed": True}, Reply(502), *[code] * 3)
+        rejections = ["too_many_producers"] * 3
+        self.reply_in_turn(*rejections, {"committed": True}, Reply(502), *rejections)
+        self.ottla.transaction([NewEvent("t", 1)])
+        with self.assert_fails(may_be_appended=True):
             self.ottla.transaction([NewEvent("t", 1)])
-            with self.assert_fails(may_be_appended=True):
-                self.ottla.transaction([NewEvent("t", 1)])
 
     def test_fails_a_call_at_a_timeout_that_was_set(self):
         ottla = Ottla(self.server.url, timeout=29)
         # The timeout ends between the attempts, when the retry is logged.
         self.enterContext(patch("ottla._transport.warn", lambda *_: setattr(self, "ahead", self.ahead + 30)))
-        for call in lambda: ottla.publish("t", 1, id="1"), lambda: ottla.transaction([NewEvent("t", 1)], id="1"):
-            self.reply_in_turn("too_many_ids", problem(400, "too_late", retriable=False))
-            with self.assert_fails(code="too_many_ids", may_be_appended=False):
-                call()
-
-    def test_delays_a_producer_beyond_a_timeout_that_was_set(self):
-        self.ottla = Ottla(self.server.url, timeout=29)
-        self.reply_in_turn(*["too_many_ids"] * 4)
-        self.send_all(1)
-        self.assertEqual(self.server.values, [0])
+        self.reply_in_turn("too_many_producers", problem(400, "too_late", retriable=False))
+        with self.assert_fails(code="too_many_producers", may_be_appended=False):
+            ottla.transaction([NewEvent("t", 1)])
 
     def test_ends_the_wait_at_the_timeout_of_a_close(self):
-        self.server.respond = lambda request: problem(429, "too_many_ids", retriable=True)
+        self.server.respond = lambda request: problem(429, "too_many_producers", retriable=True)
         producer = self.ottla.producer("t", linger=0)
         producer.send(1, id="1")
-        self.log.until("too_many_ids")
+        self.log.until("too_many_producers")
         with self.assert_fails(code="no_response"):
             producer.close(timeout=0)
 

@@ -49,8 +49,7 @@ class Ottla:
         tls: The TLS context. By default, the system's CA certificates are trusted.
         cluster: Default: the cluster that had the topic first, or else the default cluster.
         timeout: The seconds after which a call fails, including its retries. Streams, consumers and workers retry indefinitely.
-            Default: 120, which starts again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the
-            events. A timeout that is set starts again only for the events of a `producer`.
+            Default: 120, which starts again for a transaction after `too_many_producers`, unless an attempt may have committed it.
         trace_context: Returns the W3C headers of the application's active span, for published events. By default, they get the context
             of the event being handled.
 

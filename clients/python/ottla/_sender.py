@@ -22,10 +22,6 @@ def _is_sequence_refused(failed: Mapping[PendingEvent, OttlaError]) -> bool:
     return is_full and not any(event.may_be_appended for event in failed)
 
 
-def _is_at_id_limit(failed: Mapping[PendingEvent, OttlaError]) -> bool:
-    return any(error.code == "too_many_ids" for error in failed.values())
-
-
 def _can_drop_cancelled(failed: Mapping[PendingEvent, OttlaError], *, has_sequence: bool) -> bool:
     """Returns whether a retry can leave out cancelled events. If a request with a sequence may be appended, the others need all of it."""
     cancelled = [event.is_cancelled for event in failed]
@@ -47,8 +43,6 @@ class Sender:
         self._path = transport.path("events", topic=topic, trace="false" if mixes_callers else None)
         #: Half the size of the smallest batch that was rejected as too large.
         self.max_batch_bytes = math.inf
-        # When the limit on ids last delayed a batch. The timeout of the events behind that batch starts no earlier.
-        self._id_limit_at = -math.inf
 
     async def deliver(self, batch: Sequence[PendingEvent], deadline: float, on_retry: Callable[[], object] = lambda: None) -> None:
         """Sends a batch with retries until a `time.monotonic` value, and sets the result of each event.
@@ -62,10 +56,7 @@ class Sender:
         batch = [event for event in batch if not event.is_cancelled]
         if not batch:
             return
-        # The server recognizes a retry only for a limited time, so the deadline of an event that may be appended never moves.
-        if self._is_buffered and not any(event.may_be_appended for event in batch):
-            deadline = max(deadline, self._id_limit_at + self._transport.timeout)
-        call = Call(self._transport, deadline - time.monotonic(), is_buffered=self._is_buffered)
+        call = Call(self._transport, deadline - time.monotonic())
         if any(event.has_id for event in batch):
             failed = await self._post_with_ids(batch, call, on_retry)
         else:
@@ -84,9 +75,6 @@ class Sender:
             if rejection.status == 413 and rejection.code != "record_too_large":
                 self.max_batch_bytes = min(self.max_batch_bytes, sum(event.size_bytes for event in events) / 2)
             # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
-            await self._deliver_halves(events, call.deadline, on_retry)
-        elif len(expand(batch)) > 1 and _is_at_id_limit(failed):
-            # A large batch may never fit, so only a single event waits.
             await self._deliver_halves(events, call.deadline, on_retry)
         else:
             for event, last in failed.items():
@@ -124,17 +112,12 @@ class Sender:
         self, batch: Sequence[PendingEvent], sequence: Mapping[str, object], call: Call, on_retry: Callable[[], object]
     ) -> dict[PendingEvent, OttlaError]:
         """Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has the failed events."""
-        can_split = len(batch) > 1 or batch[0].count > 1
-        failed: dict[PendingEvent, OttlaError] = {}
         while True:
-            was_at_id_limit = _is_at_id_limit(failed)
             failed = await self._post(batch, sequence, call)
-            if was_at_id_limit or _is_at_id_limit(failed):
-                self._id_limit_at = time.monotonic()
             if sequence and _is_sequence_refused(failed):
                 return await self._post_with_ids(list(failed), call, on_retry)
             error = next((each for each in failed.values() if each.retriable), None)
-            if not error or (can_split and _is_at_id_limit(failed)):
+            if not error:
                 return failed
             error.may_be_appended = any(event.may_be_appended for event in failed)
             on_retry()

@@ -24,8 +24,6 @@ _DEFAULT_TIMEOUT = 120
 _MAX_ATTEMPT_SECONDS = 30
 _MAX_RETRY_AFTER_SECONDS = 60
 _FAILURES_PER_WARNING = 30
-# The codes of the limits that free their space as time passes.
-_TRANSIENT_LIMITS = ("too_many_ids", "too_many_producers")
 
 
 def has(name: str) -> Callable[[Any], bool]:
@@ -113,9 +111,8 @@ class Transport:
 class Call:
     """The attempts to send one request, and the waits between them. It ends after `timeout` seconds. Owned by the I/O loop."""
 
-    def __init__(self, transport: Transport, timeout: float = math.inf, *, is_retried: bool = True, is_buffered: bool = False) -> None:
+    def __init__(self, transport: Transport, timeout: float = math.inf, *, is_retried: bool = True) -> None:
         self._transport = transport
-        self._waits_at_limits = is_buffered or transport.has_default_timeout
         self.deadline = time.monotonic() + timeout
         self._share = timeout / len(transport.endpoints) if is_retried else timeout
         self._has_repeated_for_token = False
@@ -180,7 +177,7 @@ class Call:
         self._last_cause = error.code, error.status
         backoff = min(0.025 * (1 << min(self.failures, 6)), 1) * random.uniform(1, 2)
         retry_at = max(time.monotonic() + backoff, self._retry_at.get(self._transport.node, -math.inf))
-        if self._waits_at_limits and error.code in _TRANSIENT_LIMITS and not error.may_be_appended:
+        if self._transport.has_default_timeout and error.code == "too_many_producers" and not error.may_be_appended:
             self.deadline = retry_at + self._transport.timeout
             self._share = self._transport.timeout / len(self._transport.endpoints)
         await asyncio.sleep(min(retry_at, self.deadline) - time.monotonic())

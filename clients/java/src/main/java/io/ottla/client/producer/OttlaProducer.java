@@ -32,11 +32,6 @@ import org.jspecify.annotations.Nullable;
  * at most one per partition. A leaderless partition can delay its entire topic. The first failed
  * send with each error code is also logged.
  *
- * <p>While the server refuses new ids with {@code too_many_ids}, sends and transactions wait
- * without a time limit, unless an earlier attempt may have appended them, or {@link
- * ProducerConfig.Builder#deliveryTimeout} is set. {@link #close(Duration)} fails the waiting
- * records, and an interrupt ends the wait of a transaction.
- *
  * <p>Buffered records keep the JVM alive until they have been appended or have failed. If a signal
  * or {@link System#exit} ends it before {@link #close}, they may be lost, and a warning is printed
  * to standard error.
@@ -211,9 +206,7 @@ public final class OttlaProducer implements AutoCloseable {
   private void drain(String topic) {
     TopicSender sender =
         senders.computeIfAbsent(
-            topic,
-            name ->
-                new TopicSender(name, config, transport, executor::isShutdown, buffer::onIdLimit));
+            topic, name -> new TopicSender(name, config, transport, executor::isShutdown));
     for (Lane lane = buffer.take(topic, sender::currentPartitionCount);
         lane != null;
         lane = buffer.take(topic, sender::currentPartitionCount)) {

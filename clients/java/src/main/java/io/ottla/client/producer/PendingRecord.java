@@ -43,9 +43,6 @@ final class PendingRecord {
   /** The partition by which its lane was chosen; see {@link TopicQueue}. */
   int expectedPartition;
 
-  /** The time from which the delivery timeout counts. */
-  long timeoutStartNanos = createdNanos;
-
   boolean mayBeAppended;
   boolean done;
 
@@ -65,16 +62,6 @@ final class PendingRecord {
 
   int sizeBytes() {
     return encodedFields.length + OVERHEAD_BYTES;
-  }
-
-  /**
-   * Lets the delivery timeout count from a later time. It has no effect if the record may have been
-   * appended, because the server recognizes a retry only for a limited time.
-   */
-  void restartTimeout(long nanos) {
-    if (!mayBeAppended && nanos - timeoutStartNanos > 0) {
-      timeoutStartNanos = nanos;
-    }
   }
 
   void complete(String cluster, String topic, int storedPartition, long offset, boolean repeated) {

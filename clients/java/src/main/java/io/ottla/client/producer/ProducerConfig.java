@@ -36,10 +36,9 @@ public final class ProducerConfig {
   final Compression compression;
   final Duration deliveryTimeout;
 
-  /** Only a default timeout starts again at the limit on ids. */
-  final boolean hasDefaultMaxBlock;
-
+  /** Only the default timeout of a transaction starts again at the limit on producers. */
   final boolean hasDefaultDeliveryTimeout;
+
   final Duration retryBackoff;
   final boolean enableIdempotence;
   final LongSupplier deliveryClock;
@@ -54,7 +53,6 @@ public final class ProducerConfig {
     maxBlock = builder.maxBlock;
     compression = builder.compression;
     deliveryTimeout = builder.deliveryTimeout;
-    hasDefaultMaxBlock = builder.hasDefaultMaxBlock;
     hasDefaultDeliveryTimeout = builder.hasDefaultDeliveryTimeout;
     retryBackoff = builder.retryBackoff;
     enableIdempotence = builder.enableIdempotence;
@@ -109,7 +107,6 @@ public final class ProducerConfig {
     private Duration maxBlock = Duration.ofMinutes(1);
     private Compression compression = Compression.GZIP;
     private Duration deliveryTimeout = Retries.DEFAULT_TIMEOUT;
-    private boolean hasDefaultMaxBlock = true;
     private boolean hasDefaultDeliveryTimeout = true;
     private Duration retryBackoff = Duration.ofMillis(100);
     private boolean enableIdempotence = true;
@@ -121,15 +118,14 @@ public final class ProducerConfig {
       this.server = server;
     }
 
-    /** Lets a test expire the timeouts, with a clock ahead of {@link System#nanoTime}. */
+    /** Lets a test expire the delivery timeout, with a clock ahead of {@link System#nanoTime}. */
     Builder deliveryClock(LongSupplier nanos) {
       deliveryClock = nanos;
       return this;
     }
 
-    /** Lets a test replace the default timeouts with those that it has set so far. */
-    Builder timeoutsAsDefaults() {
-      hasDefaultMaxBlock = true;
+    /** Lets a test replace the default delivery timeout with the one that it has set. */
+    Builder timeoutAsDefault() {
       hasDefaultDeliveryTimeout = true;
       return this;
     }
@@ -180,15 +176,13 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets how long {@code send} may block while the buffer is full. Only the default starts again
-     * whenever the producer has waited because of {@code too_many_ids}.
+     * Sets how long {@code send} may block while the buffer is full.
      *
      * @param maxBlock zero or more; 60 s by default
      * @return this builder
      */
     public Builder maxBlock(Duration maxBlock) {
       this.maxBlock = maxBlock;
-      hasDefaultMaxBlock = false;
       return this;
     }
 
@@ -204,9 +198,8 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets how long a record is retried, measured from the call to {@code send}. At the limit on
-     * ids, a record or transaction fails with {@code too_many_ids} after this time. Only the
-     * default starts again after each such rejection, unless the record may have been appended.
+     * Sets how long a record is retried, measured from the call to {@code send}. For a transaction,
+     * the default starts again after {@code too_many_producers}, unless it may have been committed.
      *
      * @param deliveryTimeout at least 1 ms; 120 s by default
      * @return this builder

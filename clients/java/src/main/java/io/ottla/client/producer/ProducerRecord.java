@@ -169,9 +169,9 @@ public final class ProducerRecord {
 
   /**
    * Returns a copy of this record with a deduplication id, such as an order number. Ids are
-   * deduplicated per partition for at least the topic's {@code min_id_window_ms}, even across
-   * restarts. Reusing an id with a different key, value or delay fails with {@code id_reused}. A
-   * record without a key is partitioned by its id.
+   * deduplicated per partition for the topic's {@code min_id_window_ms}, by default seven days,
+   * even across restarts. Reusing an id with a different key, value or delay fails with {@code
+   * id_reused}. A record without a key is partitioned by its id.
    *
    * @param newId 1 to 256 bytes in UTF-8
    * @return the new record

@@ -32,9 +32,6 @@ final class SendBuffer {
   private long usedBytes;
   private boolean closed;
 
-  /** The end of any sender's latest wait at the limit on ids. */
-  private long idLimitNanos = System.nanoTime();
-
   /**
    * The number of threads blocked on memory or in a flush. Lingering is disabled while it is
    * positive.
@@ -59,9 +56,11 @@ final class SendBuffer {
           "A record of " + bytes + " bytes exceeds maxRequestSize or bufferMemory.");
     }
     BooleanSupplier ready = () -> closed || usedBytes + bytes <= config.bufferMemory;
+    if (!ready.getAsBoolean() && !isSenderThread()) {
+      awaitWithoutLinger(ready, config.maxBlock);
+    }
     if (!ready.getAsBoolean()) {
-      awaitSpace(ready);
-      record.restartTimeout(idLimitNanos);
+      throw OttlaException.of("buffer_full", "The producer's buffer is full.");
     }
     if (closed) {
       throw OttlaException.of("closed", "The producer is closed.");
@@ -76,27 +75,6 @@ final class SendBuffer {
     if (queue.hasFullBatch()) {
       notifyAll();
     }
-  }
-
-  /** Waits for up to {@code maxBlock}, whose default starts again with each {@link #onIdLimit}. */
-  private void awaitSpace(BooleanSupplier ready) throws InterruptedException {
-    long startNanos = config.deliveryClock.getAsLong();
-    while (!ready.getAsBoolean()) {
-      long nowNanos = config.deliveryClock.getAsLong();
-      if (config.hasDefaultMaxBlock && idLimitNanos - startNanos > 0) {
-        startNanos = idLimitNanos;
-      }
-      long waitedNanos = nowNanos - startNanos;
-      if (isSenderThread() || waitedNanos >= NANOSECONDS.convert(config.maxBlock)) {
-        throw OttlaException.of("buffer_full", "The producer's buffer is full.");
-      }
-      awaitWithoutLinger(ready, config.maxBlock.minusNanos(waitedNanos));
-    }
-  }
-
-  /** Takes note that a sender has waited at the limit on ids until the given time. */
-  synchronized void onIdLimit(long nanos) {
-    idLimitNanos = nanos;
   }
 
   private void addSender(String topic) {

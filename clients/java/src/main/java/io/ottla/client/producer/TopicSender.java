@@ -22,7 +22,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +41,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a {@code 413}, a batch is sent in smaller requests, one after another. Sequenced records
  * that may have been appended fail instead, because a different request could duplicate them.
- *
- * <p>After {@code too_many_ids}, the default delivery timeout of the batch and of the records
- * behind it starts again. The next request has half as many records, because a large one may never
- * fit.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
@@ -58,11 +53,7 @@ final class TopicSender {
   private final ProducerConfig config;
   private final Transport transport;
   private final BooleanSupplier aborted;
-  private final LongConsumer onIdLimit;
   private final Backoff backoff;
-
-  /** The end of the latest wait at the limit on ids. */
-  private volatile long idLimitNanos = System.nanoTime();
 
   /** The size limit of a request's records. It is half of the smallest size that was rejected. */
   private final AtomicInteger maxRequestBytes = new AtomicInteger(Integer.MAX_VALUE);
@@ -80,22 +71,11 @@ final class TopicSender {
   private final AtomicInteger roundRobinCounter =
       new AtomicInteger(ThreadLocalRandom.current().nextInt());
 
-  /**
-   * Creates a sender.
-   *
-   * @param onIdLimit receives the time at which each wait at the limit on ids ends
-   */
-  TopicSender(
-      String topic,
-      ProducerConfig config,
-      Transport transport,
-      BooleanSupplier aborted,
-      LongConsumer onIdLimit) {
+  TopicSender(String topic, ProducerConfig config, Transport transport, BooleanSupplier aborted) {
     this.topic = topic;
     this.config = config;
     this.transport = transport;
     this.aborted = aborted;
-    this.onIdLimit = onIdLimit;
     this.backoff = new Backoff(config.retryBackoff, config.retryBackoff.multipliedBy(10));
   }
 
@@ -128,7 +108,7 @@ final class TopicSender {
   }
 
   private long remainingNanos(PendingRecord record) {
-    long ageNanos = config.deliveryClock.getAsLong() - record.timeoutStartNanos;
+    long ageNanos = config.deliveryClock.getAsLong() - record.createdNanos;
     return NANOSECONDS.convert(config.deliveryTimeout) - ageNanos;
   }
 
@@ -137,8 +117,6 @@ final class TopicSender {
     private final List<PendingRecord> batch;
     private boolean hasIds;
     private boolean isSequenceRefused;
-    private boolean isAtIdLimit;
-    private int maxRequestRecords;
 
     /** The records of the current request, in request order. Some may already have completed. */
     private List<PendingRecord> records = List.of();
@@ -151,7 +129,6 @@ final class TopicSender {
     Delivery(List<PendingRecord> batch) {
       this.batch = batch;
       hasIds = batch.get(0).id != null;
-      maxRequestRecords = batch.size();
     }
 
     private boolean isSequenced() {
@@ -160,10 +137,8 @@ final class TopicSender {
 
     void run() {
       var retries = new Retries(backoff, config::warn);
-      restartTimeouts(idLimitNanos);
       for (expire(); !incomplete(batch).isEmpty(); expire()) {
         int incompleteBefore = incomplete(batch).size();
-        isAtIdLimit = false;
         try {
           attempt();
         } catch (OttlaException e) {
@@ -173,34 +148,14 @@ final class TopicSender {
             && incomplete(batch).size() == incompleteBefore
             && !aborted.getAsBoolean()) {
           long delayNanos = retries.onFailure(lastFailure);
-          boolean waitsAtLimit = isAtIdLimit && config.hasDefaultDeliveryTimeout;
-          pause(waitsAtLimit ? delayNanos : Math.min(delayNanos, longestRemainingNanos()));
-        }
-        if (isAtIdLimit) {
-          resumeAfterIdLimit();
-        } else {
-          maxRequestRecords = Math.min(2 * maxRequestRecords, batch.size());
+          pause(Math.min(delayNanos, longestRemainingNanos()));
         }
       }
-    }
-
-    private void resumeAfterIdLimit() {
-      if (config.hasDefaultDeliveryTimeout) {
-        long nowNanos = config.deliveryClock.getAsLong();
-        idLimitNanos = nowNanos;
-        onIdLimit.accept(nowNanos);
-        restartTimeouts(nowNanos);
-      }
-      maxRequestRecords = Math.max(1, records.size() / 2);
-    }
-
-    private void restartTimeouts(long nanos) {
-      batch.forEach(record -> record.restartTimeout(nanos));
     }
 
     private long longestRemainingNanos() {
       return remainingNanos(
-          Collections.max(batch, (a, b) -> Long.signum(a.timeoutStartNanos - b.timeoutStartNanos)));
+          Collections.max(batch, (a, b) -> Long.signum(a.createdNanos - b.createdNanos)));
     }
 
     void closeSequence() {
@@ -225,11 +180,7 @@ final class TopicSender {
               willBeResent && record.number <= records.get(records.size() - 1).number;
           String cause = lastFailure == null ? "" : " Last error: " + lastFailure.getMessage();
           String message = "Not delivered within " + config.deliveryTimeout + "." + cause;
-          record.fail(
-              isAtIdLimit && !record.mayBeAppended
-                  ? OttlaException.of(
-                      429, Map.of("code", "too_many_ids", "detail", message, "retriable", true))
-                  : OttlaException.of("delivery_timeout", message));
+          record.fail(OttlaException.of("delivery_timeout", message));
         }
       }
     }
@@ -258,8 +209,7 @@ final class TopicSender {
       int bytes = 0;
       for (PendingRecord record : incomplete(batch)) {
         bytes += record.sizeBytes();
-        if (next.size() == maxRequestRecords
-            || (!next.isEmpty() && bytes > maxRequestBytes.get())) {
+        if (!next.isEmpty() && bytes > maxRequestBytes.get()) {
           break;
         }
         next.add(record);
@@ -429,7 +379,6 @@ final class TopicSender {
         return;
       }
       isSequenceRefused |= failure.code().equals("too_many_producers");
-      isAtIdLimit |= failure.code().equals("too_many_ids");
       Object reusedId = failure.code().equals("id_reused") ? failure.attributes().get("id") : null;
       for (PendingRecord record : rejected) {
         record.mayBeAppended |= failure.mayBeAppended();

@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,9 +70,6 @@ public final class Transport implements AutoCloseable {
   private static final int UNAUTHORIZED = 401;
   private static final int PROXY_AUTHENTICATION_REQUIRED = 407;
   private static final int UNAVAILABLE = 503;
-
-  /** The codes of the limits that free their space as time passes. */
-  private static final Set<String> TRANSIENT_LIMITS = Set.of("too_many_ids", "too_many_producers");
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
   private static final Duration HINT_COOLDOWN = Duration.ofMinutes(1);
@@ -218,8 +214,8 @@ public final class Transport implements AutoCloseable {
    * Like {@link #call}, but retries until the deadline. An interrupt ends the call at once.
    *
    * @param timeout the deadline of the call, without the request's wait for events
-   * @param waitsAtLimits whether the deadline starts again after a wait at one of {@link
-   *     #TRANSIENT_LIMITS}, unless an attempt may have taken effect
+   * @param waitsAtLimits whether the deadline starts again after {@code too_many_producers}, unless
+   *     an attempt may have taken effect
    * @throws OttlaException the last failure. Its {@code mayBeAppended} covers all attempts
    */
   public <T> T callWithRetries(
@@ -238,7 +234,7 @@ public final class Transport implements AutoCloseable {
       } catch (OttlaException e) {
         mayBeAppended |= mayHaveTakenEffect(e);
         boolean waitsAtLimit =
-            waitsAtLimits && !mayBeAppended && TRANSIENT_LIMITS.contains(e.code());
+            waitsAtLimits && !mayBeAppended && e.code().equals("too_many_producers");
         long remainingNanos = waitsAtLimit ? Long.MAX_VALUE : deadlineNanos - System.nanoTime();
         if (!e.retriable() || Thread.currentThread().isInterrupted() || remainingNanos <= 0) {
           throw e.withMayBeAppended(mayBeAppended);
