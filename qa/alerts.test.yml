@@ -45,7 +45,6 @@ tests:
       - {series: 'ottla_schema_violations_total', values: 0x10 1x109}
       - {series: 'ottla_webhooks_waiting', values: 0x10 3x5 0x103}
       - {series: 'ottla_state_rejections_total', values: 0x120}
-      - {series: 'ottla_id_window_seconds', values: 86400x120}
       - {series: 'ottla_kafka_errors_total{error="NOT_LEADER_OR_FOLLOWER"}', values: 0+1x120}
       - {series: 'ottla_transaction_outbox_oldest_seconds', values: 1x120}
       - {series: 'ottla_certificate_expiry_timestamp_seconds', values: 2600000x120}
@@ -268,15 +267,6 @@ tests:
       - expr: *firing
         eval_time: 2m
         exp_samples: [{labels: '{alertname="OttlaStateLimitReached"}', value: 1}]
-
-  - name: a short deduplication window
-    interval: 1m
-    input_series:
-      - {series: 'ottla_id_window_seconds', values: 600x5}
-    promql_expr_test:
-      - expr: *firing
-        eval_time: 5m
-        exp_samples: [{labels: '{alertname="OttlaIdWindowShort"}', value: 1}]
 
   - name: the first lost transactional id
     interval: 1m

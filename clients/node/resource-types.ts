@@ -18,7 +18,7 @@ export interface TopicSettings {
   cleanup_policy?: 'delete' | 'compact' | 'compact,delete' | 'none';
   timestamp_type?: 'create_time' | 'log_append_time';
   schema_validation?: 'off' | 'framed' | 'plain';
-  /** The time for which an event id is never evicted, from 1 second to 24 hours. Default: 2 minutes. */
+  /** The time for which an event id is recognized, from 1 second to 30 days. Default: 7 days. */
   min_id_window_ms?: number;
   /** Settings by their Kafka names. */
   configs?: Record<string, string | null>;
@@ -31,6 +31,8 @@ export interface Topic extends Required<Omit<TopicSettings, 'replication_factor'
   internal: boolean;
   /** The current deduplication window. Null unless this topic alone was described and all its partitions have a leader. */
   id_window_ms: number | null;
+  /** The disk space of the event ids, counting one replica per partition. */
+  id_bytes: number;
   /** The names of the queues and webhooks that read the topic. */
   queues: string[];
   partition_details: { partition: number; leader: number | null; start_offset: number; end_offset: number }[];

@@ -210,16 +210,6 @@ groups:
           summary: Cluster {{ $labels.cluster }} rejects requests at its limit on {{ $labels.kind }}.
           description: GET /limits shows the largest holders and how to free space. More memory on every node raises the limit.
 
-      - alert: OttlaIdWindowShort
-        # The retries of a queue are up to an hour apart by default. Use the time after which your clients may still retry.
-        expr: min by (cluster, kind) (ottla_id_window_seconds) < 3600
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: Cluster {{ $labels.cluster }} keeps some {{ $labels.kind }} for only {{ $value | humanizeDuration }}.
-          description: A later retry is stored twice. GET /limits shows the largest holders. More memory on every node lengthens the window.
-
       - alert: OttlaTransactionalIdLost
         # The series appears with the first such error, which increase() does not count.
         expr: >-

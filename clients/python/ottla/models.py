@@ -36,7 +36,7 @@ class TopicSettings(TypedDict, total=False):
     cleanup_policy: Literal["delete", "compact", "compact,delete", "none"]
     timestamp_type: Literal["create_time", "log_append_time"]
     schema_validation: Literal["off", "framed", "plain"]
-    #: The time for which an event id is never evicted, from 1 second to 24 hours. Default: 2 minutes.
+    #: The time for which an event id is recognized, from 1 second to 30 days. Default: 7 days.
     min_id_window_ms: int
     #: Settings by their Kafka names.
     configs: Mapping[str, str | None]
@@ -97,6 +97,8 @@ class Topic(TypedDict):
     min_id_window_ms: int
     #: The current deduplication window. None unless this topic alone was described and all its partitions have a leader.
     id_window_ms: int | None
+    #: The disk space of the event ids, counting one replica per partition.
+    id_bytes: int
     configs: dict[str, str]
 
 

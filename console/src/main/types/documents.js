@@ -67,7 +67,10 @@ var ReassignmentDocument;
 /** @typedef {{node: number, cluster: ?string, broker: ?number, reason: string, detail: string}} */
 var WaitingMove;
 
-/** @typedef {{broker: number, directory: string, start_offset: number, end_offset: number, size_bytes: number, remote_bytes: number}} */
+/**
+ * @typedef {{broker: number, directory: string, start_offset: number, end_offset: number, size_bytes: number, remote_bytes: number,
+ *   id_bytes: number}}
+ */
 var Replica;
 
 /**
@@ -81,13 +84,15 @@ var Partition;
  * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, partitions: number, retention_ms: number,
  *   retention_bytes: number, segment_bytes: number, compression: string, cleanup_policy: string,
  *   max_record_bytes: number, timestamp_type: string, replication_factor: ?number, configs: !Object<string, string>,
- *   schema_validation: string, min_id_window_ms: number, id_window_ms: ?number, created_at: string, partition_details: !Array<Partition>}}
+ *   schema_validation: string, min_id_window_ms: number, id_window_ms: ?number, id_bytes: number, created_at: string,
+ *   partition_details: !Array<Partition>}}
  */
 var TopicDocument;
 
 /**
  * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, partitions: number, events: number,
- *   size_bytes: number, lag: ?number, cleanup_policy: string, retention_ms: number, published_per_second: ?number, read_per_second: ?number}}
+ *   size_bytes: number, id_bytes: number, lag: ?number, cleanup_policy: string, retention_ms: number,
+ *   published_per_second: ?number, read_per_second: ?number}}
  */
 var TopicSummary;
 

@@ -103,6 +103,18 @@ class TopicCommandsTest {
   }
 
   @Test
+  void describeShowsTheDiskSpaceOfIds() {
+    shell.server.stub(
+        "GET /topic/liked",
+        200,
+        Shell.TOPIC.replace("\"remote_bytes\":0", "\"remote_bytes\":0,\"id_bytes\":5100"));
+
+    Result result = shell.run("topic", "describe", "liked");
+
+    assertThat(result.out()).containsPattern("ID BYTES\\n.* 5100\\n");
+  }
+
+  @Test
   void alterSendsOnlySpecifiedSettings() {
     shell.server.stub("PATCH /topic/liked", 200, Shell.TOPIC);
 

@@ -118,6 +118,7 @@ export function Disks() {
         { class: 'muted' },
         'Sizes count every replica in a directory. Journals hold a second copy of recent events, and shrink by themselves after a checkpoint.',
         ' Never delete files by hand. To limit the growth of a topic, change its retention, which waits for the jobs of its queues.',
+        ' Event ids stay for the deduplication window, even if their events are deleted.',
       ),
     ]),
   );
@@ -145,7 +146,7 @@ function Disk({ name, disk, commands }) {
     ),
     h(Stats, {
       stats: [
-        ['Events', bytes(disk.event_bytes)],
+        ['Events and ids', bytes(disk.event_bytes)],
         ['Journals', bytes(disk.journal_bytes)],
         ['Checkpoints', bytes(disk.checkpoint_bytes)],
         ['Other files of Ottla', bytes(disk.other_bytes)],

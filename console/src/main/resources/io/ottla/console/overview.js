@@ -87,7 +87,7 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
           'events',
         ],
         ...(queues.length + webhooks.total > 0 ? [['Delivery backlog', number(backlog), 'events']] : []),
-        ['Stored', bytes(sum(topics, 'size_bytes')), 'per replica'],
+        ['Stored', bytes(sum(topics, 'size_bytes') + sum(topics, 'id_bytes')), 'per replica'],
       ],
     }),
     h(TotalTraffic, { clusters: clusters.map((cluster) => cluster.name) }),

@@ -69,7 +69,8 @@ function StorageSummary({ cluster, name }) {
     .flatMap((partition) => partition.unavailable ?? [])
     .reduce((sum, range) => sum + range.last_offset - range.first_offset + 1, 0);
   const damage = unavailable ? `, ${pluralize(unavailable, 'event')} unavailable` : '';
-  const stored = topic && bytes(size) + (offloaded ? ` (${bytes(offloaded)} offloaded${damage})` : '');
+  const ids = topic?.id_bytes ? ` and ${bytes(topic.id_bytes)} of ids` : '';
+  const stored = topic && bytes(size) + (offloaded ? ` (${bytes(offloaded)} offloaded${damage})` : '') + ids;
   return (
     topic &&
     h('span', { class: 'muted minor' }, `${stored} in ${pluralize(topic.partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`)
@@ -110,11 +111,16 @@ function columnsOf(cluster, topic) {
     { name: 'start', isMinor: true, isNumber: true, value: (partition) => partition.start_offset, format: number },
     { name: 'end', isNumber: true, value: (partition) => partition.end_offset, format: number },
     { name: 'size', isNumber: true, value: sizeOf, format: bytes },
+    { name: 'ids', isMinor: true, isNumber: true, value: idSizeOf, format: bytes },
   ];
 }
 
 function remoteSizeOf(partition) {
   return Math.max(0, ...partition.replica_details.map((replica) => replica.remote_bytes));
+}
+
+function idSizeOf(partition) {
+  return Math.max(0, ...partition.replica_details.map((replica) => replica.id_bytes ?? 0));
 }
 
 function sizeOf(partition) {
@@ -169,8 +175,9 @@ function retentionOf(topic) {
 }
 
 function idWindowOf(topic) {
-  const minimum = `at least ${duration(topic.min_id_window_ms)}`;
-  return topic.id_window_ms === null ? minimum : `${duration(topic.id_window_ms)} now, ${minimum}`;
+  const configured = duration(topic.min_id_window_ms);
+  const isGrowing = topic.id_window_ms !== null && topic.id_window_ms < topic.min_id_window_ms;
+  return isGrowing ? `${duration(topic.id_window_ms)} now, growing to ${configured}` : configured;
 }
 
 function propertiesOf(topic) {

@@ -27,7 +27,12 @@ export const TOPIC_COLUMNS = [
 
 const DETAILS = [
   { name: 'events', isMinor: true, isNumber: true, value: (topic) => topic.events, format: number },
-  { name: 'size', isNumber: true, value: (topic) => topic.size_bytes, format: bytes },
+  {
+    name: 'size',
+    isNumber: true,
+    value: (topic) => (topic.id_bytes ? topic.size_bytes + topic.id_bytes : topic.size_bytes),
+    format: bytes,
+  },
   { name: 'partitions', isMinor: true, isNumber: true, value: (topic) => topic.partitions },
   {
     name: 'retention',

@@ -164,14 +164,6 @@ public final class ClusterCommands {
     @ArgGroup(multiplicity = "1")
     private ClusterChange change;
 
-    @Option(
-        names = "--allow-shorter-id-window",
-        description = {
-          "Add brokers even if that leaves less memory for event ids than is in use.",
-          "Stability: experimental."
-        })
-    private boolean allowsShorterIdWindow;
-
     static final class ClusterChange {
       @Option(
           names = "--brokers",
@@ -198,10 +190,7 @@ public final class ClusterCommands {
           change.kafkaPort == null
               ? Settings.NONE.with("num_brokers", change.brokers)
               : Settings.NONE.with("kafka_port", KafkaPort.parse(change.kafkaPort));
-      ClusterDescription cluster =
-          admin.alterCluster(
-              name,
-              allowsShorterIdWindow ? settings.with("allow_shorter_id_window", true) : settings);
+      ClusterDescription cluster = admin.alterCluster(name, settings);
       print(cluster.json(), () -> ClusterTables.printList(console(), List.of(cluster)));
     }
   }

@@ -100,7 +100,6 @@ public final class ErrorReporter
       REPLACEMENTS.put(
           "create one with POST /topic or POST /cluster", "create one with `./ottla topic create`");
       REPLACEMENTS.put("\"num_brokers\"", "--brokers");
-      REPLACEMENTS.put("\"allow_shorter_id_window\"", "--allow-shorter-id-window");
       REPLACEMENTS.put("\"partitions\"", "--partitions");
       REPLACEMENTS.put("\"retention_ms\"", "--retention in milliseconds");
       REPLACEMENTS.put("\"retention_bytes\"", "--retention-size in bytes");

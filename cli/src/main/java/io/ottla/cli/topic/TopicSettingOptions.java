@@ -95,8 +95,8 @@ final class TopicSettingOptions {
       paramLabel = "DURATION",
       converter = QuantityConverter.Millis.class,
       description = {
-        "Time for which a retry with the same event id is always recognized, from 1s to 24h."
-            + " Default for a new topic: 2m.",
+        "Time for which a retry with the same event id is recognized, from 1s to 30d."
+            + " Default for a new topic: 7d.",
         "Stability: experimental."
       })
   private @Nullable Long minIdWindowMs;

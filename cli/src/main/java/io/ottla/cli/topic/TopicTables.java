@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -61,13 +62,18 @@ final class TopicTables {
           topic.cluster(),
           topic.partitions(),
           countEvents(topic),
-          total.map(TopicTotals::sizeBytes).map(Sizes::format).orElse(null),
+          total.map(TopicTables::sizeWithIds).map(Sizes::format).orElse(null),
           total.map(TopicTotals::lag).orElse(null),
           Retention.format(topic.retentionMs(), topic.retentionBytes()),
           topic.cleanupPolicy(),
           topic.compression());
     }
     return table;
+  }
+
+  private static @Nullable Long sizeWithIds(TopicTotals totals) {
+    Long sizeBytes = totals.sizeBytes();
+    return sizeBytes == null ? null : sizeBytes + Objects.requireNonNullElse(totals.idBytes(), 0L);
   }
 
   /** Returns null if the offsets of a partition are unknown. */
@@ -96,6 +102,9 @@ final class TopicTables {
   /** Formats a deduplication window. It is rounded down, so that no more is shown than holds. */
   private static String formatWindow(long windowMs) {
     Duration window = Duration.ofMillis(windowMs);
+    if (window.toDays() >= 2) {
+      return window.toDays() + " d";
+    }
     if (window.toHours() >= 2) {
       return window.toHours() + " h";
     }
@@ -109,10 +118,16 @@ final class TopicTables {
             topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())
         .printSection(console);
     Long idWindowMs = topic.idWindowMs();
-    new Table("ID WINDOW", "MIN ID WINDOW")
+    long idBytes =
+        topic.partitionDetails().stream()
+            .mapToLong(
+                partition -> Objects.requireNonNullElse(largest(partition, Replica::idBytes), 0L))
+            .sum();
+    new Table("ID WINDOW", "MIN ID WINDOW", "ID BYTES")
         .addRow(
             idWindowMs == null ? null : formatWindow(idWindowMs),
-            formatWindow(topic.minIdWindowMs()))
+            formatWindow(topic.minIdWindowMs()),
+            idBytes)
         .printSection(console);
     Table settings = new Table("KAFKA SETTING", "VALUE");
     if (topic.replicationFactor() != null) {

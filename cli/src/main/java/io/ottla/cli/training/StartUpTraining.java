@@ -30,7 +30,7 @@ public final class StartUpTraining {
       {"topic_id":"t","name":"t","cluster":"c1","internal":false,"partitions":1,\
       "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
-      "timestamp_type":"create_time","min_id_window_ms":120000,"id_window_ms":86400000,\
+      "timestamp_type":"create_time","min_id_window_ms":604800000,"id_window_ms":604800000,\
       "created_at":"2026-01-01T00:00:00Z","partition_details":[\
       """
           + PARTITION

@@ -36,12 +36,11 @@ final class FullPools implements AutoCloseable {
     api.post("/queue", Api.parse("{\"name\":\"wide\",\"topics\":[\"wide\"]}")).expect(201);
   }
 
-  /** Creates partitions, and then producers, ids and delayed events until they are rejected. */
+  /** Creates partitions, and then producers and delayed events until they are rejected. */
   static void fillState(Api api) throws Exception {
     createPartitions(api);
     fill(api, "/producer", "too_many_producers", n -> Api.object().put("name", "p" + n));
     for (int partition = 0; partition < 3; partition++) {
-      fill(api, "/events", "too_many_ids", batches(partition, (e, n) -> e.put("id", "i" + n)));
       fill(
           api,
           "/events",

@@ -142,20 +142,16 @@ public final class ClusterRoutes {
 
   /** {@code PATCH /cluster/{name}}: changes the Kafka ports or adds brokers. */
   private Reply alter(Request request) {
-    Fields fields = request.fields(Set.of("kafka_port", "num_brokers", "allow_shorter_id_window"));
+    Fields fields = request.fields(Set.of("kafka_port", "num_brokers"));
     OptionalInt kafkaPort = kafkaPort(fields);
     OptionalInt numBrokers = fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS);
-    boolean allowsShorterIdWindow = fields.bool("allow_shorter_id_window").orElse(false);
-    if (allowsShorterIdWindow && numBrokers.isEmpty()) {
-      throw fields.invalid("allow_shorter_id_window", "requires \"num_brokers\"");
-    }
     if (numBrokers.isPresent() && kafkaPort.isPresent()) {
       throw fields.invalid("num_brokers", "cannot be combined with \"kafka_port\"");
     }
     String name = request.pathParameter(0);
     ClusterDescription cluster =
         numBrokers.isPresent()
-            ? services.clusters().split(name, numBrokers.getAsInt(), allowsShorterIdWindow)
+            ? services.clusters().split(name, numBrokers.getAsInt())
             : services.clusters().alter(name, kafkaPort);
     return Reply.json(200, toJson(cluster));
   }

@@ -32,6 +32,7 @@ record TopicJson(
     String schemaValidation,
     long minIdWindowMs,
     OptionalLong idWindowMs,
+    long idBytes,
     OptionalInt replicationFactor,
     Map<String, String> configs,
     Instant createdAt,
@@ -76,8 +77,9 @@ record TopicJson(
         config.maxRecordBytes(),
         config.timestampType().text(),
         config.schemaValidation().text(),
-        config.minIdWindowMs(),
+        topic.minIdWindowMs(),
         idWindowMs,
+        topic.idBytes(),
         config.declaredReplicas() == TopicConfig.UNDECLARED
             ? OptionalInt.empty()
             : OptionalInt.of(config.declaredReplicas()),

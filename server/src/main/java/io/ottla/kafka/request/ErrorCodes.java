@@ -69,8 +69,7 @@ public final class ErrorCodes {
       case INVALID_FILTER, FILTER_DIFFERS -> Errors.INVALID_REQUEST;
       case INVALID_FEATURE_LEVEL -> Errors.INVALID_UPDATE_VERSION;
       case NOT_ENOUGH_NODES, NODE_NOT_FOUND, NODE_IN_USE -> Errors.BROKER_NOT_AVAILABLE;
-      case ID_WINDOW_WOULD_SHRINK, RECOVERY_REJECTED, BROKER_NOT_FOUND ->
-          Errors.BROKER_NOT_AVAILABLE;
+      case RECOVERY_REJECTED, BROKER_NOT_FOUND -> Errors.BROKER_NOT_AVAILABLE;
       default -> Errors.UNKNOWN_SERVER_ERROR; // the codes that only the HTTP API has
     };
   }

@@ -13,8 +13,6 @@ public enum ErrorCode {
   TOO_MANY_CLUSTERS(Category.LIMIT_REACHED, false),
   INVALID_FEATURE_LEVEL(Category.UNPROCESSABLE, false),
   NOT_ENOUGH_NODES(Category.UNPROCESSABLE, false),
-  /** A split would lower the memory for event ids or idempotency keys below their usage. */
-  ID_WINDOW_WOULD_SHRINK(Category.CONFLICT, false),
   NODE_NOT_FOUND(Category.NOT_FOUND, false),
   NODE_IN_USE(Category.CONFLICT, false),
   RECOVERY_REJECTED(Category.CONFLICT, false),
@@ -93,7 +91,7 @@ public enum ErrorCode {
   ERASURE_NOT_FOUND(Category.NOT_FOUND, false),
   TOO_MANY_ERASURES(Category.LIMIT_REACHED, false),
   TOO_MANY_DELAYED(Category.LIMIT_REACHED, true),
-  /** The memory for deduplication is full of ids or keys that are within their minimum window. */
+  /** At feature level 1, the memory is full of ids or keys that are within their window. */
   TOO_MANY_IDS(Category.LIMIT_REACHED, true),
   TOO_MANY_SEGMENTS(Category.LIMIT_REACHED, true),
   TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),

@@ -130,17 +130,15 @@ public final class Clusters {
    * Adds brokers to a cluster by splitting its cells, and waits for the cluster to become ready.
    *
    * @param brokers the new number of brokers, which must be a multiple of the current number
-   * @param allowsShorterIdWindow whether to proceed even if event ids could be evicted
    */
-  public ClusterDescription split(String cluster, int brokers, boolean allowsShorterIdWindow) {
+  public ClusterDescription split(String cluster, int brokers) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_SPLIT, cluster)
             .in(cluster)
-            .with("num_brokers", brokers)
-            .with("allow_shorter_id_window", allowsShorterIdWindow);
+            .with("num_brokers", brokers);
     return audit.call(() -> {
       Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
-      SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment);
+      SplitCluster.split(brokers, resolved, deployment);
       return ClusterDescriptions.of(resolved);
     });
   }

@@ -4,7 +4,6 @@ import io.ottla.cluster.node.membership.CommandRejectedException;
 import io.ottla.cluster.node.membership.DeploymentView;
 import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.runtime.SplitMemoryCheck;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -27,8 +26,7 @@ final class SplitCluster {
    * Starts the split unless the cluster already has the target number of brokers, and waits for the
    * cluster to become ready. Once started, the split completes even if this call times out.
    */
-  static void split(
-      int targetBrokers, boolean allowsShorterIdWindow, Cluster cluster, Deployment deployment) {
+  static void split(int targetBrokers, Cluster cluster, Deployment deployment) {
     Optional<Nodes> nodes = deployment.nodes();
     ClusterIdentity identity =
         nodes
@@ -44,9 +42,6 @@ final class SplitCluster {
     if (targetBrokers > currentBrokers && nodes.isEmpty()) {
       throw notEnoughNodes(
           "brokers can be added only to a cluster that runs on at least three nodes");
-    }
-    if (targetBrokers > currentBrokers && !allowsShorterIdWindow) {
-      SplitMemoryCheck.check(deployment, cluster, targetBrokers / currentBrokers);
     }
     try {
       if (targetBrokers > currentBrokers) {

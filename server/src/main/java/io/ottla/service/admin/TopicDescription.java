@@ -9,6 +9,7 @@ import java.util.UUID;
 /**
  * The user-facing description of a topic. Immutable.
  *
+ * @param minIdWindowMs the setting, whose default depends on the feature level
  * @param queues the sorted names of the queues and webhooks that consume the topic and that the
  *     principal may describe
  */
@@ -17,10 +18,22 @@ public record TopicDescription(
     String name,
     String cluster,
     TopicConfig config,
+    long minIdWindowMs,
     boolean internal,
     long createdAtMs,
     List<String> queues,
     List<PartitionDescription> partitions) {
+
+  /** Returns the disk space of the event ids, counting the largest replica of each partition. */
+  public long idBytes() {
+    return partitions.stream()
+        .mapToLong(partition ->
+            partition.replicaDetails().stream()
+                .mapToLong(ReplicaDescription::idBytes)
+                .max()
+                .orElse(0))
+        .sum();
+  }
 
   /**
    * A partition of the topic.
@@ -47,6 +60,7 @@ public record TopicDescription(
    * @param directory the directory, relative to the data directory
    * @param localBytes the part of {@code sizeBytes} that is on the broker's disk
    * @param remoteBytes the part that is only in the bucket
+   * @param idBytes the disk space of its event ids, which is not part of {@code sizeBytes}
    */
   public record ReplicaDescription(
       int broker,
@@ -55,5 +69,6 @@ public record TopicDescription(
       long endOffset,
       long sizeBytes,
       long localBytes,
-      long remoteBytes) {}
+      long remoteBytes,
+      long idBytes) {}
 }

@@ -87,6 +87,7 @@ final class TopicDescriptions {
         topic.name(),
         cluster.name(),
         topic.config(),
+        cluster.partitionConfig(topic).minIdWindowMs(),
         topic.internal(),
         topic.createdAtMs(),
         cluster.view().queuesOf(topic.name()).stream()
@@ -137,7 +138,8 @@ final class TopicDescriptions {
               replica.offsets().logEndOffset(),
               replica.sizeBytes(),
               Math.max(0, replica.sizeBytes() - replica.remote().sizeBytes()),
-              replica.remote().sizeBytes()));
+              replica.remote().sizeBytes(),
+              replica.idBytes()));
     }
     return new PartitionDescription(
         partition,

@@ -19,8 +19,6 @@ import io.ottla.service.monitoring.ClusterStats.GroupStats;
 import io.ottla.service.monitoring.ClusterStats.Lag;
 import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
 import io.ottla.service.monitoring.ClusterStats.TopicStats;
-import io.ottla.state.datagroup.DataGroupStateMachine;
-import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Topic;
 import java.nio.file.Path;
@@ -193,11 +191,7 @@ public final class DeploymentStatsCollector {
   private static List<TopicStats> topicStats(Cluster cluster) {
     Map<UUID, Long> diskBytes = new HashMap<>();
     for (Broker broker : cluster.locator().localBrokers()) {
-      for (DataGroupStateMachine stateMachine : broker.stateMachines()) {
-        for (PartitionReplica partition : stateMachine.partitions()) {
-          diskBytes.merge(partition.topicId(), partition.localBytes(), Long::sum);
-        }
-      }
+      broker.bytesByTopic().forEach((topicId, bytes) -> diskBytes.merge(topicId, bytes, Long::sum));
     }
     return cluster.view().topics().stream()
         .sorted(Comparator.comparingLong(Topic::createdAtMs).thenComparing(Topic::name))

@@ -8,7 +8,8 @@ import java.util.List;
  * /disks}, so the component names are public API.
  *
  * @param reserveBytes the free space below which new events are rejected
- * @param eventBytes the local segments of all topics, without the indexes of running brokers
+ * @param eventBytes the local segments of all topics, with the event ids and idempotency keys, but
+ *     without the offset indexes of running brokers
  * @param otherBytes catalogs, key indexes, ballast, caches, staged copies, quarantined directories
  *     and the controller quorum
  * @param largestTopics up to {@link #MAX_TOPICS} topics of the running brokers, the largest first
@@ -28,7 +29,7 @@ public record DiskUsage(
   public static final int MAX_TOPICS = 20;
 
   /**
-   * The segments of one topic in the directory.
+   * The segments and event ids of one topic in the directory.
    *
    * @param canDeleteEvents false if the topic is internal, or is only compacted
    */

@@ -7,8 +7,6 @@ import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.service.monitoring.DiskUsage.TopicUsage;
-import io.ottla.state.datagroup.DataGroupStateMachine;
-import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
 import java.io.IOException;
@@ -103,24 +101,18 @@ final class DiskUsageMeter {
         case "topics" ->
             eventBytes +=
                 broker.state() == BrokerState.RUNNING
-                    ? addPartitions(broker, bytesByTopic)
+                    ? addTopics(broker, bytesByTopic)
                     : treeBytes(entry);
         default -> otherBytes += treeBytes(entry);
       }
     }
   }
 
-  /** Adds the size of each partition to its topic, and returns their sum. */
-  private static long addPartitions(Broker broker, Map<UUID, Long> bytesByTopic) {
-    long totalBytes = 0;
-    for (DataGroupStateMachine stateMachine : broker.stateMachines()) {
-      for (PartitionReplica partition : stateMachine.partitions()) {
-        long sizeBytes = partition.localBytes();
-        bytesByTopic.merge(partition.topicId(), sizeBytes, Long::sum);
-        totalBytes += sizeBytes;
-      }
-    }
-    return totalBytes;
+  /** Adds the broker's part of each topic, and returns the sum. */
+  private static long addTopics(Broker broker, Map<UUID, Long> bytesByTopic) {
+    Map<UUID, Long> own = broker.bytesByTopic();
+    own.forEach((topicId, sizeBytes) -> bytesByTopic.merge(topicId, sizeBytes, Long::sum));
+    return own.values().stream().mapToLong(Long::longValue).sum();
   }
 
   private long treeBytes(Path path) throws IOException {

@@ -93,6 +93,7 @@ public final class SummarizeTopics {
       @Nullable Long lag) {
     long events = 0;
     long sizeBytes = 0;
+    long idBytes = 0;
     boolean allAvailable = true;
     for (int i = 0; i < topic.partitions(); i++) {
       int partition = i;
@@ -106,6 +107,7 @@ public final class SummarizeTopics {
               .map(info -> info.offsets().logEndOffset() - info.offsets().logStartOffset())
               .orElse(0L);
       sizeBytes += logInfo.map(LogInfo::sizeBytes).orElse(0L);
+      idBytes += logInfo.map(LogInfo::idBytes).orElse(0L);
     }
     Optional<TrafficSample> traffic =
         lastInterval
@@ -116,6 +118,7 @@ public final class SummarizeTopics {
         topic,
         allAvailable ? OptionalLong.of(events) : OptionalLong.empty(),
         allAvailable ? OptionalLong.of(sizeBytes) : OptionalLong.empty(),
+        allAvailable ? OptionalLong.of(idBytes) : OptionalLong.empty(),
         lag == null ? OptionalLong.empty() : OptionalLong.of(lag),
         perSecond(traffic.map(TrafficSample::publishedEvents), lastInterval),
         perSecond(traffic.map(TrafficSample::readEvents), lastInterval));

@@ -11,6 +11,7 @@ import java.util.OptionalLong;
  *     partition is unavailable
  * @param sizeBytes the size on disk, counting one replica per partition; empty if a partition is
  *     unavailable
+ * @param idBytes likewise for the event ids, which are not part of {@code sizeBytes}
  * @param lag the lag of the slowest named consumer group; empty if unknown or if no such group
  *     reads the topic
  * @param publishedPerSecond the rate of published events in the last interval; empty if not
@@ -22,6 +23,7 @@ public record TopicSummary(
     Topic topic,
     OptionalLong events,
     OptionalLong sizeBytes,
+    OptionalLong idBytes,
     OptionalLong lag,
     OptionalDouble publishedPerSecond,
     OptionalDouble readPerSecond) {}

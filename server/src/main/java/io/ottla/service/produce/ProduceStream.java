@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
-import java.util.function.BooleanSupplier;
 
 /**
  * Appends the events of one request body in chunks. Each chunk is committed before the next is
@@ -79,15 +78,6 @@ public interface ProduceStream {
 
   /** Counts an invalid event that the caller has skipped, for the metrics and the log. */
   void recordSkipped(ServiceError error);
-
-  /**
-   * Makes {@link #append} wait at the limit on event ids instead of failing, once the stream
-   * exceeds a few thousand events. A stream may have more ids than the limit holds, so a retry from
-   * its beginning might never get further, and would store the evicted ids again.
-   *
-   * @param mayWait is asked before each further attempt, about once a second
-   */
-  void waitAtIdLimitWhile(BooleanSupplier mayWait);
 
   /**
    * Appends the next chunk and blocks until it is committed.

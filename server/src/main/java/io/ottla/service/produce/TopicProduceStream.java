@@ -4,7 +4,6 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.cluster.serving.append.PartitionAppend;
 import io.ottla.cluster.serving.append.PartitionAppend.Condition;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
@@ -19,7 +18,6 @@ import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Partitioning;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,8 +26,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -43,15 +39,6 @@ import org.jspecify.annotations.Nullable;
  * appended. If partitions were added since the first attempt, lines are assigned as they were then.
  */
 final class TopicProduceStream implements ProduceStream {
-  /**
-   * The maximum number of events with ids that are sent at once, which is about half of what the
-   * limit on event ids holds with the smallest memory.
-   */
-  private static final int MAX_IDS_PER_SEND = 1024;
-
-  private static final Duration ID_LIMIT_RETRY_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration MAX_ID_LIMIT_WAIT = Duration.ofMinutes(5);
-
   private final StreamRequest request;
   private final Owner caller;
   private final Partitioner partitioner;
@@ -68,7 +55,6 @@ final class TopicProduceStream implements ProduceStream {
 
   private TopicRef topicRef;
   private Partitioning partitioning;
-  private BooleanSupplier mayWaitAtIdLimit = () -> false;
   private long duplicateCount;
   private OptionalLong idWindowMs = OptionalLong.empty();
 
@@ -129,11 +115,6 @@ final class TopicProduceStream implements ProduceStream {
   }
 
   @Override
-  public void waitAtIdLimitWhile(BooleanSupplier mayWait) {
-    mayWaitAtIdLimit = mayWait;
-  }
-
-  @Override
   public Optional<ServiceError> append(List<NumberedEvent> events) {
     if (NumberedEvent.countWithIds(events) > 0) {
       return appendWithIds(events);
@@ -187,49 +168,6 @@ final class TopicProduceStream implements ProduceStream {
   }
 
   private Optional<ServiceError> appendWithIds(List<NumberedEvent> events) {
-    Optional<ServiceError> error = Optional.empty();
-    for (int from = 0; from < events.size() && error.isEmpty(); from += MAX_IDS_PER_SEND) {
-      error =
-          sendUntilIdsFit(events.subList(from, Math.min(from + MAX_IDS_PER_SEND, events.size())));
-    }
-    return error;
-  }
-
-  /** Resends only rejected events. A partition rejects all of its events, so they stay in order. */
-  private Optional<ServiceError> sendUntilIdsFit(List<NumberedEvent> events) {
-    long waitUntilNanos = System.nanoTime() + MAX_ID_LIMIT_WAIT.toNanos();
-    boolean isLarge = progress().count() + events.size() > MAX_IDS_PER_SEND;
-    List<NumberedEvent> unsent = events;
-    while (true) {
-      ProduceResult result = sendWithIds(unsent);
-      List<NumberedEvent> rejected = new ArrayList<>();
-      for (int i = 0; i < unsent.size(); i++) {
-        if (result.events().get(i) instanceof EventResult.Failed(_, ServiceError error)) {
-          if (error.code() != ErrorCode.TOO_MANY_IDS) {
-            return result
-                .error()
-                .filter(ServiceError::mayHaveAppended)
-                .or(() -> Optional.of(error));
-          }
-          rejected.add(unsent.get(i));
-        }
-      }
-      if (rejected.isEmpty() || !isLarge || !awaitNextAttempt(waitUntilNanos)) {
-        return result.error();
-      }
-      unsent = rejected;
-    }
-  }
-
-  private boolean awaitNextAttempt(long waitUntilNanos) {
-    if (!mayWaitAtIdLimit.getAsBoolean() || System.nanoTime() - waitUntilNanos >= 0) {
-      return false;
-    }
-    LockSupport.parkNanos(ID_LIMIT_RETRY_INTERVAL.toNanos());
-    return !Thread.currentThread().isInterrupted();
-  }
-
-  private ProduceResult sendWithIds(List<NumberedEvent> events) {
     refreshTopic();
     IdDedupSender sender =
         new IdDedupSender(topicRef, metrics, clock.millis(), /* replacesCancelledJobs= */ true);
@@ -242,7 +180,7 @@ final class TopicProduceStream implements ProduceStream {
       }
     }
     idWindowMs = LongStream.concat(idWindowMs.stream(), result.idWindowMs().stream()).min();
-    return result;
+    return result.error();
   }
 
   /** Adopts added partitions, because the old ones reject ids that an outdated count assigns. */

@@ -301,7 +301,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public PartitionSummary summary(PartitionReplica replica) {
-    return replica.summary(erasures.erasureCount(replica.id()), directories);
+    return replica.summary(
+        erasures.erasureCount(replica.id()), idLogs.sizeBytes(replica.id()), directories);
   }
 
   @Override

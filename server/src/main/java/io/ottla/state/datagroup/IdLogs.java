@@ -100,6 +100,12 @@ public final class IdLogs implements StateComponent {
     return find(partition).map(log -> log.ids().sizeBytes()).orElse(0L);
   }
 
+  /** Adds the disk space of each log to its topic. The keys count for an id that no topic has. */
+  public void addSizes(Map<UUID, Long> bytesByTopic) {
+    byOwner.forEach(
+        (owner, log) -> bytesByTopic.merge(owner.topicId(), log.ids().sizeBytes(), Long::sum));
+  }
+
   /** Returns the guarded time after which {@link #expire} has an effect, or the maximum. */
   long nextExpiryMs() {
     return byOwner.values().stream()

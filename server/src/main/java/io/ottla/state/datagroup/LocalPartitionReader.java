@@ -229,7 +229,8 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
                 replica.offsets(),
                 replica.sizeBytes(),
                 stateMachine.directories().relativePath(replica.directoryName()),
-                replica.remoteExtent()));
+                replica.remoteExtent(),
+                stateMachine.eventIds().logs().sizeBytes(replica.id())));
   }
 
   @Override

@@ -275,7 +275,7 @@ public final class PartitionReplica {
     return LogOffsets.of(log);
   }
 
-  PartitionSummary summary(long erasureCount, PartitionDirectories directories) {
+  PartitionSummary summary(long erasureCount, long idBytes, PartitionDirectories directories) {
     RemoteExtent remote = remoteExtent();
     return new PartitionSummary(
         id(),
@@ -286,7 +286,8 @@ public final class PartitionReplica {
         directories.relativePath(directoryName).toString(),
         log.epochs(),
         remote.sizeBytes(),
-        remote.endOffset());
+        remote.endOffset(),
+        idBytes);
   }
 
   long heapBytes() {

@@ -156,6 +156,8 @@ public interface PartitionReader {
    *
    * @param sizeBytes the total size of all segments, including offloaded ones
    * @param directory the partition directory, relative to the broker directory
+   * @param idBytes the disk space of its event ids, which is not part of {@code sizeBytes}
    */
-  record LogInfo(LogOffsets offsets, long sizeBytes, Path directory, RemoteExtent remote) {}
+  record LogInfo(
+      LogOffsets offsets, long sizeBytes, Path directory, RemoteExtent remote, long idBytes) {}
 }

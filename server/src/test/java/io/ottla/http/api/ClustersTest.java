@@ -278,7 +278,8 @@ class ClustersTest {
             "end_offset",
             "size_bytes",
             "local_bytes",
-            "remote_bytes");
+            "remote_bytes",
+            "id_bytes");
     assertThat(api.get("/cluster/c1").ok(200).get("topics").toString()).contains("\"liked\"");
     assertThat(api.get("/topic?cluster=c1").ok(200).get("topics").toString()).contains("\"liked\"");
 
@@ -355,6 +356,7 @@ class ClustersTest {
         "400 | max_record_bytes   | {\"name\":\"x\",\"max_record_bytes\":3145729}",
         "400 | max_record_bytes   | {\"name\":\"x\",\"max_record_bytes\":0}",
         "400 | min_id_window_ms   | {\"name\":\"x\",\"min_id_window_ms\":999}",
+        "400 | min_id_window_ms   | {\"name\":\"x\",\"min_id_window_ms\":2592000001}",
         "400 | replicas           | {\"name\":\"x\",\"replicas\":3}"
       })
   void rejectsInvalidTopicWithoutCreatingIt(int status, String field, String body) {

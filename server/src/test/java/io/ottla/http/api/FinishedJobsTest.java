@@ -138,6 +138,18 @@ class FinishedJobsTest {
   }
 
   @Test
+  void publisherWhoseClockIsBehindReplacesACancelledJob() {
+    String event = "{'topic':'$','id':'a','value':1,'timestamp':%s}";
+    long firstMs = System.currentTimeMillis();
+    queue.send("POST", "/events", event.formatted(firstMs)).ok(201);
+    cancel();
+
+    queue.send("POST", "/events", event.formatted(firstMs - 1000)).ok(201);
+
+    queue.awaitFields("ready=1 cancelled=1");
+  }
+
+  @Test
   void retryOfAProviderLeavesAJobCancelled() {
     String settings = "'verification':'password','secret':'" + SECRET + "','id_from':'/id'";
     queue.send("POST", "/incoming-webhook", "{'name':'$','topic':'$'," + settings + "}").ok(201);

@@ -110,6 +110,7 @@ class ResponseJsonTest {
             .withCompression(Compression.ZSTD)
             .withCleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE)
             .withMaxRecordBytes(1000),
+        TopicConfig.DEFAULT_MIN_ID_WINDOW_MS,
         false,
         CREATED_MS,
         List.of(),
@@ -122,7 +123,8 @@ class ResponseJsonTest {
                 1L << 40,
                 1L << 40,
                 List.of(
-                    new ReplicaDescription(1, "c1/broker-1/topics/liked-0", 3, 9, 1024, 24, 1000)),
+                    new ReplicaDescription(
+                        1, "c1/broker-1/topics/liked-0", 3, 9, 1024, 24, 1000, 51)),
                 List.of())));
   }
 
@@ -301,7 +303,7 @@ class ResponseJsonTest {
             "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
-            "min_id_window_ms":120000,"id_window_ms":null,\
+            "min_id_window_ms":604800000,"id_window_ms":null,"id_bytes":51,\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
@@ -313,7 +315,7 @@ class ResponseJsonTest {
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
             "max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
-            "min_id_window_ms":120000,"id_window_ms":null,\
+            "min_id_window_ms":604800000,"id_window_ms":null,"id_bytes":51,\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partition_details":[{"partition":0,\
@@ -331,14 +333,14 @@ class ResponseJsonTest {
             "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
-            "min_id_window_ms":120000,"id_window_ms":600000,\
+            "min_id_window_ms":604800000,"id_window_ms":600000,"id_bytes":51,\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partition_details":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
             "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024,\
-            "local_bytes":24,"remote_bytes":1000}]}]}
+            "local_bytes":24,"remote_bytes":1000,"id_bytes":51}]}]}
             """);
   }
 
@@ -374,6 +376,7 @@ class ResponseJsonTest {
             topic,
             OptionalLong.of(1L << 40),
             OptionalLong.of(7),
+            OptionalLong.of(8),
             OptionalLong.of(9),
             OptionalDouble.of(200 / 10.01),
             OptionalDouble.of(1 / 10.01));
@@ -381,6 +384,7 @@ class ResponseJsonTest {
         new TopicSummary(
             "c1",
             topic,
+            OptionalLong.empty(),
             OptionalLong.empty(),
             OptionalLong.empty(),
             OptionalLong.empty(),
@@ -395,11 +399,11 @@ class ResponseJsonTest {
         .isEqualTo(
             """
             {"topics":[{"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
-            "internal":false,"partitions":2,"events":1099511627776,"size_bytes":7,"lag":9,\
+            "internal":false,"partitions":2,"events":1099511627776,"size_bytes":7,"id_bytes":8,"lag":9,\
             "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":20,\
             "read_per_second":0.1},\
             {"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
-            "internal":false,"partitions":2,"events":null,"size_bytes":null,"lag":null,\
+            "internal":false,"partitions":2,"events":null,"size_bytes":null,"id_bytes":null,"lag":null,\
             "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":null,\
             "read_per_second":null}],\
             "next_cursor":null}

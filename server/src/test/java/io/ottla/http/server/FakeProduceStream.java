@@ -19,7 +19,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
-import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32;
 
 /**
@@ -87,11 +86,6 @@ final class FakeProduceStream implements ProduceStream {
       throw ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended().exception();
     }
     return event;
-  }
-
-  @Override
-  public void waitAtIdLimitWhile(BooleanSupplier mayWait) {
-    // The fake has no limit on ids.
   }
 
   @Override

@@ -190,7 +190,7 @@ class AuditedOperationsTest {
       PATCH /cluster/c2 {'kafka_port':null}
         changed cluster.alter c2/c2 kafka_port=*
       PATCH /cluster/c2?num_brokers=6
-        failed cluster.split c2/c2 num_brokers=6 allow_shorter_id_window=false *
+        failed cluster.split c2/c2 num_brokers=6 *
       POST /cluster/c2/brokers/1/stop?mode=crash
         changed broker.stop c2/1 mode=crash
       POST /cluster/c2/brokers/1/start

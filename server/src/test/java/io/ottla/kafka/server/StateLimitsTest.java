@@ -127,7 +127,7 @@ class StateLimitsTest {
   }
 
   @Test
-  void groupsCountAgainstTheirCreatorAndEventIdsAgainstTheirTopic() throws Exception {
+  void groupsCountAgainstTheirCreatorAndEventIdsAgainstNoOne() throws Exception {
     server.ok("ada", "POST /consumer {'topics':['orders'],'group':'team-a'}");
     server.ok("bob", "GET /events?topic=orders");
     server.ok("root", "POST /offset {'group':'reset','topic':'orders','to':'latest'}");
@@ -135,7 +135,7 @@ class StateLimitsTest {
 
     assertThat(holdersOf(StateKind.CONSUMER_GROUPS))
         .containsExactlyInAnyOrder("token:ada", "token:bob", "token:root");
-    assertThat(holdersOf(StateKind.EVENT_IDS)).containsExactly("orders");
+    assertThat(holdersOf(StateKind.EVENT_IDS)).isEmpty();
   }
 
   /** Returns the publish request, so that it can be retried. */

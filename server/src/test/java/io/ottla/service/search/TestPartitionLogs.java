@@ -141,7 +141,8 @@ public final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   public Optional<LogInfo> logInfo(UUID topicId, int partition) {
     PartitionLog log = logs.get(partition);
     return Optional.of(
-        new LogInfo(LogOffsets.of(log), log.sizeBytes(), log.directory(), log.tiering().extent()));
+        new LogInfo(
+            LogOffsets.of(log), log.sizeBytes(), log.directory(), log.tiering().extent(), 0));
   }
 
   @Override

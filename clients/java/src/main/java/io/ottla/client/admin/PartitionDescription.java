@@ -3,6 +3,7 @@ package io.ottla.client.admin;
 import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,7 @@ public record PartitionDescription(
    * @param endOffset the offset that the replica's next record will get
    * @param sizeBytes the size of the replica's segments
    * @param remoteBytes the part of {@code sizeBytes} that has been offloaded to the bucket
+   * @param idBytes the disk space of its event ids, which is not part of {@code sizeBytes}
    */
   public record Replica(
       int broker,
@@ -53,7 +55,8 @@ public record PartitionDescription(
       long startOffset,
       long endOffset,
       long sizeBytes,
-      long remoteBytes) {
+      long remoteBytes,
+      long idBytes) {
 
     private static Replica of(Fields fields) {
       return new Replica(
@@ -62,7 +65,8 @@ public record PartitionDescription(
           fields.number("start_offset"),
           fields.number("end_offset"),
           fields.number("size_bytes"),
-          fields.number("remote_bytes"));
+          fields.number("remote_bytes"),
+          Objects.requireNonNullElse(fields.optionalNumber("id_bytes"), 0L));
     }
   }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param cleanupPolicy {@code delete}, {@code compact}, both, or {@code none}
  * @param maxRecordBytes the maximum record size
  * @param timestampType {@code create_time} or {@code log_append_time}
- * @param minIdWindowMs the time in milliseconds for which an event id is never evicted
+ * @param minIdWindowMs the time in milliseconds for which an event id is recognized
  * @param idWindowMs the current deduplication window in milliseconds, which is the shortest of the
  *     partitions. Null unless this topic alone was described and all its partitions have a leader
  * @param replicationFactor the replication factor that was declared for Kafka clients, or null if

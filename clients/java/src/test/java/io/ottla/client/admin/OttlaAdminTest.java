@@ -31,7 +31,7 @@ class OttlaAdminTest {
       "timestamp_type":"create_time","min_id_window_ms":120000,"id_window_ms":86400000,\
       "created_at":"2026-01-01T00:00:00Z","partition_details":[{"partition":0,"leader":null,\
       "replicas":[2,1],"start_offset":3,"end_offset":9,"last_stable_offset":9,"replica_details":[{"broker":2,\
-      "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77,"remote_bytes":70}]}]}\
+      "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77,"remote_bytes":70,"id_bytes":51}]}]}\
       """;
   private static final String GROUP =
       """
@@ -249,7 +249,7 @@ class OttlaAdminTest {
                 3,
                 9,
                 9,
-                List.of(new PartitionDescription.Replica(2, "d", 3, 8, 77, 70)),
+                List.of(new PartitionDescription.Replica(2, "d", 3, 8, 77, 70, 51)),
                 List.of()));
     assertThat(topic.json()).isEqualTo(TOPIC);
   }

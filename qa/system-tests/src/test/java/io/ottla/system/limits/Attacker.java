@@ -101,12 +101,6 @@ final class Attacker implements AutoCloseable {
     }
     server
         .admin()
-        .patch(
-            "/topic/" + ID_TOPIC,
-            Api.object().put("min_id_window_ms", Duration.ofDays(1).toMillis()))
-        .expect(200);
-    server
-        .admin()
         .patch("/topic/" + LARGE_TOPIC, Api.object().put("compression", "none"))
         .expect(200);
     server
@@ -155,7 +149,7 @@ final class Attacker implements AutoCloseable {
           new Attack(kafka((producer, _) -> writeIdempotently(producer)), 16)
               .rejectedWith("REQUEST_TIMED_OUT")
               .freedBy(this::deleteProducers);
-      case EVENT_IDS -> new Attack(this::publishWithIds, DATA_GROUPS).rejectedWith("too_many_ids");
+      case EVENT_IDS -> new Attack(this::publishWithIds, DATA_GROUPS);
       case CONSUMER_GROUPS ->
           new Attack(kafka(this::commitOffset), 32)
               .rejectedWith("GROUP_MAX_SIZE_REACHED")
@@ -176,7 +170,7 @@ final class Attacker implements AutoCloseable {
       case PENDING_OFFSETS -> attackOnPendingOffsets();
       case TRANSACTION_OUTBOX ->
           new Attack(_ -> commitLargeTransaction(), 3).rejectedWith("too_many_transactions");
-      case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 3072).rejectedWith("too_many_ids");
+      case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 3072);
       case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
       case SEGMENTS ->
           new Attack(_ -> fillSegments(), 1)
@@ -422,10 +416,9 @@ final class Attacker implements AutoCloseable {
     post("/transaction", request);
   }
 
-  /** Keys with the long minimum window of {@link #ID_TOPIC} can fill only half of the limit. */
   private void commitWithKey(int number) throws Exception {
     ObjectNode request = Api.object();
-    request.putArray("events").add(event(0).put("topic", number % 2 == 0 ? KEY_TOPIC : ID_TOPIC));
+    request.putArray("events").add(event(0).put("topic", KEY_TOPIC));
     check(api.postWithKey("/transaction", padded("key-" + number, "x"), request));
   }
 

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
@@ -56,11 +57,14 @@ class StateLimitsIT {
   /** Leaves 150 MiB for connections, requests and responses, and the rest for checkpoints. */
   private static final long MAX_LIVE_HEAP_BYTES = 300L << 20;
 
+  /** Only feature level 1 keeps ids and keys in memory. */
+  private static final List<StateKind> ON_DISK =
+      List.of(StateKind.EVENT_IDS, StateKind.IDEMPOTENCY_KEYS);
+
   /** Filling these kinds needs space in the later ones, or in those that are not listed. */
   private static final List<StateKind> FILLED_FIRST =
       List.of(
           StateKind.WEBHOOK_ATTEMPTS,
-          StateKind.IDEMPOTENCY_KEYS,
           StateKind.TRANSACTION_FENCES,
           StateKind.PENDING_OFFSETS,
           StateKind.CONSUMERS,
@@ -95,6 +99,7 @@ class StateLimitsIT {
   List<StateKind> kinds() {
     return Stream.concat(FILLED_FIRST.stream(), List.of(StateKind.values()).reversed().stream())
         .distinct()
+        .filter(kind -> !ON_DISK.contains(kind))
         .sorted(Comparator.comparingInt(FILLED_LAST::indexOf))
         .filter(kind -> kind.name().matches(System.getProperty("ottla.kinds", ".*")))
         .toList();
@@ -120,6 +125,21 @@ class StateLimitsIT {
     }
 
     assertThat(server.logLinesWith("state limit reached")).isEmpty();
+    bystander.assertUnaffected();
+  }
+
+  @ParameterizedTest
+  @FieldSource("ON_DISK")
+  @Order(1)
+  void idsAndKeysUseNoMemory(StateKind kind) throws Exception {
+    Attacker.Attack attack = attacker.attackOn(kind);
+
+    for (int round = 0; round < 20; round++) {
+      assertThat(run(attack.step(), attack.stepsPerRound(), stepCount(kind)))
+          .allMatch(RejectedException::isTemporary);
+    }
+
+    assertThat(totalUsage(kind)).isZero();
     bystander.assertUnaffected();
   }
 

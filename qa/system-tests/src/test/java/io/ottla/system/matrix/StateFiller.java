@@ -50,8 +50,6 @@ final class StateFiller {
     queue.create();
     fill(StateKind.QUEUE_STATE, this::createDeadLetters);
     fill(StateKind.SCHEDULED_EVENTS, this::scheduleEvents);
-    fill(StateKind.EVENT_IDS, this::publishIds);
-    fill(StateKind.IDEMPOTENCY_KEYS, this::commitWithKeys);
     fill(StateKind.PENDING_OFFSETS, this::addPendingOffsets);
     fill(StateKind.TRANSACTIONAL_IDS, index -> createTransactionalIds(index + 1));
   }
@@ -112,27 +110,6 @@ final class StateFiller {
                 event -> event.put("delay_ms", MatrixServer.LONGER_THAN_TEST_MS)));
     if (reply.status() != 201) {
       assertProblem(reply, 429, "too_many_delayed");
-    }
-  }
-
-  private void publishIds(int partition) throws Exception {
-    assertStoredOrAtIdLimit(
-        neighbor.send(
-            publishRequest(partition, BATCH_EVENTS, event -> event.put("id", uniqueName()))));
-  }
-
-  private static void assertStoredOrAtIdLimit(Reply reply) throws Exception {
-    if (reply.status() != 201) {
-      assertProblem(reply, 429, "too_many_ids");
-    }
-  }
-
-  private void commitWithKeys(int partition) throws Exception {
-    String request =
-        "POST /transaction {'events':[{'topic':'%s','partition':%d,'value':0}]}"
-            .formatted(NAME, partition);
-    for (int i = 0; i < REQUESTS_PER_STEP; i++) {
-      assertStoredOrAtIdLimit(neighbor.send(request, "Idempotency-Key", uniqueName()));
     }
   }
 

@@ -33,9 +33,7 @@ record SplitProcedure(Deployment deployment, RandomGenerator random) implements 
   }
 
   private static JsonNode split(Api node) throws IOException, InterruptedException {
-    return node.patch(
-            "/cluster/" + Deployment.CLUSTER,
-            Api.object().put("num_brokers", BROKERS).put("allow_shorter_id_window", true))
+    return node.patch("/cluster/" + Deployment.CLUSTER, Api.object().put("num_brokers", BROKERS))
         .expect(200);
   }
 

@@ -168,7 +168,7 @@ final class Workload implements AutoCloseable {
 
   /** Fills one data group with event ids. */
   void fillIdWindow() throws IOException, InterruptedException {
-    deployment.create("/topic", newTopic(IDS_TOPIC, 1).put("min_id_window_ms", 1000));
+    deployment.create("/topic", newTopic(IDS_TOPIC, 1));
     for (int first = 0; first < IDS; first += IDS_PER_BATCH) {
       ObjectNode batch = Api.object().put("topic", IDS_TOPIC);
       ArrayNode events = batch.putArray("events");

@@ -24,7 +24,6 @@ import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -185,14 +184,18 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
         .toList();
   }
 
-  /** Returns the size of a topic's segments. */
+  /** Returns the size of a topic's segments and event ids. */
   public long sizeBytes(Topic topic) {
-    return IntStream.range(0, topic.partitions())
-        .mapToObj(partition -> groupOf(topic, partition).partition(topic.id(), partition))
-        .flatMap(Optional::stream)
-        .flatMap(replica -> replica.segments().stream())
-        .mapToLong(SegmentSummary::sizeBytes)
-        .sum();
+    long sizeBytes = 0;
+    for (int partition = 0; partition < topic.partitions(); partition++) {
+      sizeBytes +=
+          groupOf(topic, partition)
+              .reader()
+              .logInfo(topic.id(), partition)
+              .map(log -> log.sizeBytes() + log.idBytes())
+              .orElse(0L);
+    }
+    return sizeBytes;
   }
 
   /**

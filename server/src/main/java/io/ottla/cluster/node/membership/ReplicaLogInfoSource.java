@@ -1,5 +1,10 @@
 package io.ottla.cluster.node.membership;
 
+import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.OptBoolean;
+import io.ottla.platform.json.JsonMappers;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader.LogInfo;
 import io.ottla.storage.log.RemoteExtent;
@@ -17,6 +22,7 @@ public interface ReplicaLogInfoSource {
    * @param directory the partition directory, relative to the broker directory
    * @param remoteBytes see {@link RemoteExtent#sizeBytes}
    * @param remoteEndOffset see {@link RemoteExtent#endOffset}
+   * @param idBytes see {@link LogInfo}. It is 0 at feature level 1, and then omitted
    */
   record ReplicaLogInfo(
       UUID topicId,
@@ -25,7 +31,10 @@ public interface ReplicaLogInfoSource {
       long sizeBytes,
       String directory,
       long remoteBytes,
-      long remoteEndOffset) {
+      long remoteEndOffset,
+      @JsonInclude(Include.NON_DEFAULT)
+          @JacksonInject(value = JsonMappers.ZERO_IF_ABSENT, useInput = OptBoolean.TRUE)
+          long idBytes) {
     /** Creates an instance from the offset range and size of a partition's log. */
     public static ReplicaLogInfo of(UUID topicId, int partition, LogInfo logInfo) {
       return new ReplicaLogInfo(
@@ -35,13 +44,18 @@ public interface ReplicaLogInfoSource {
           logInfo.sizeBytes(),
           logInfo.directory().toString(),
           logInfo.remote().sizeBytes(),
-          logInfo.remote().endOffset());
+          logInfo.remote().endOffset(),
+          logInfo.idBytes());
     }
 
     /** Converts this back to the offset range and size of a log. */
     public LogInfo logInfo() {
       return new LogInfo(
-          offsets, sizeBytes, Path.of(directory), new RemoteExtent(remoteBytes, remoteEndOffset));
+          offsets,
+          sizeBytes,
+          Path.of(directory),
+          new RemoteExtent(remoteBytes, remoteEndOffset),
+          idBytes);
     }
   }
 

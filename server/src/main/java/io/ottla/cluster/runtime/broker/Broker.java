@@ -23,9 +23,11 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -171,14 +173,23 @@ public final class Broker {
   }
 
   /**
-   * Returns the total size of the broker's local segments and journals, or 0 if it is not running.
+   * Returns the size of the broker's local segments and id logs, by topic id. The idempotency keys
+   * have an id that no topic has. Empty if the broker is not running.
    */
+  public Map<UUID, Long> bytesByTopic() {
+    Map<UUID, Long> bytesByTopic = new HashMap<>();
+    for (DataGroupStateMachine stateMachine : stateMachines()) {
+      for (PartitionReplica partition : stateMachine.partitions()) {
+        bytesByTopic.merge(partition.topicId(), partition.localBytes(), Long::sum);
+      }
+      stateMachine.eventIds().logs().addSizes(bytesByTopic);
+    }
+    return bytesByTopic;
+  }
+
+  /** Returns the sum of {@link #bytesByTopic} and the journals, or 0 if it is not running. */
   public long sizeBytes() {
-    long partitionBytes =
-        stateMachines().stream()
-            .flatMap(stateMachine -> stateMachine.partitions().stream())
-            .mapToLong(PartitionReplica::localBytes)
-            .sum();
+    long partitionBytes = bytesByTopic().values().stream().mapToLong(Long::longValue).sum();
     return partitionBytes + raft().map(RaftBroker::journalBytes).orElse(0L);
   }
 

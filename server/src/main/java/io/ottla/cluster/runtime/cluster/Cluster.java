@@ -591,10 +591,6 @@ public final class Cluster implements ServingCluster {
     return context.stateBudget().limitsFor(identity().dataGroupCount());
   }
 
-  public StateBudget stateBudget() {
-    return context.stateBudget();
-  }
-
   /** Adapts the replicated limits to the memory of the nodes, if the metadata leader is local. */
   private void updateLimits() {
     if (mode.hasLocalMetadataLeader()) {

@@ -18,9 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.ToIntFunction;
 
 /**
  * Divides this process's {@link MemoryBudget} among its clusters, replicas and kinds of state. The
@@ -133,27 +131,6 @@ public final class StateBudget {
         .map(proposal -> proposal.orElse(current))
         .reduce(StateLimits::min)
         .orElse(current);
-  }
-
-  /**
-   * Returns the limits of each cluster with local replicas, by id, as they would be after one
-   * cluster's brokers are multiplied by {@code factor}.
-   */
-  public Map<UUID, StateLimits> limitsAfterSplit(UUID clusterId, int factor) {
-    ToIntFunction<Cluster> growth = cluster -> cluster.id().equals(clusterId) ? factor : 1;
-    Load load = new Load(0, 0, 0);
-    for (Cluster cluster : clusters) {
-      load = load.plusCluster(cluster.localDataGroupCount() * growth.applyAsInt(cluster), 1);
-    }
-    Map<UUID, StateLimits> limits = new HashMap<>();
-    for (Cluster cluster : clusters) {
-      if (cluster.localDataGroupCount() > 0) {
-        limits.put(
-            cluster.id(),
-            limitsFor(cluster.dataGroups().size() * growth.applyAsInt(cluster), load));
-      }
-    }
-    return limits;
   }
 
   /** Returns the limits that another cluster would have in a single-node deployment. */

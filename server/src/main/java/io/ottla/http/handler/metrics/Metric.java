@@ -292,7 +292,7 @@ public enum Metric {
   TOPIC_DISK(
       GAUGE,
       "ottla_topic_disk_bytes",
-      "[stable] Size of the topic's segment files across all replicas.",
+      "[stable] Size of the topic's segment files and event ids across all replicas.",
       "cluster",
       "topic"),
   LAG(

@@ -44,7 +44,6 @@ public final class PostEventLines implements StreamingRequestHandler {
   public Reply handle(Request request, StreamingRequestBody body) throws InterruptedException {
     UploadQuery query = UploadQuery.ofLines(request);
     ProduceStream stream = opener.open(request.permissions(), query.streamRequest());
-    stream.waitAtIdLimitWhile(() -> !body.isServerStopping());
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks chunks = new UploadChunks(memory);
       var skipped = new SkippedLines(stream, query);

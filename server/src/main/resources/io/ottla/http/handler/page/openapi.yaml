@@ -34,7 +34,7 @@ info:
     nested 500 levels deep. A decoded path must not have `.` or `..` as a segment.
     An `X-Request-Id` of up to 128 visible ASCII characters is echoed in the response.
 # The error codes and enum values that only an experimental feature causes in a stable operation.
-x-experimental-values: [drill, id_window_would_shrink, schedule, too_many_schedules]
+x-experimental-values: [drill, schedule, too_many_schedules]
 
 servers:
   - url: .
@@ -217,13 +217,11 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
         '409':
-          description: |
-            - `port_in_use`: another cluster or process uses one of the ports.
-            - `id_window_would_shrink`: the split could evict event ids; see `allow_shorter_id_window`.
+          description: '`port_in_use`: another cluster or process uses one of the ports.'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [id_window_would_shrink, port_in_use]
+              x-codes: [port_in_use]
         '422':
           description: |
             `not_enough_nodes`: there are too few nodes, or they lack memory, need an upgrade, or host brokers that are unavailable or being
@@ -1535,8 +1533,8 @@ paths:
         and the result of each event in `events`, or of each partition in `partitions`.
 
         Every error response includes `may_be_appended`: `false` if this request appends nothing, and `true` if events may have been
-        appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for at least
-        the topic's `min_id_window_ms` and at most 24 hours, and returns the original result for a duplicate. Alternatively, an idempotent
+        appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for
+        the topic's `min_id_window_ms`, and returns the original result for a duplicate. Alternatively, an idempotent
         producer can send a `sequence`, with its `producer_uuid` or `producer_id`.
       parameters:
         - name: topic
@@ -6313,8 +6311,8 @@ components:
           x-codes: [too_many_groups, too_many_partitions, too_many_queues]
     TooManyProducers:
       description: |
-        `too_many_producers`, `too_many_segments`, `too_many_ids` for events with ids, or `too_many_delayed` for events with `delay_ms`:
-        the memory limit is reached
+        `too_many_producers`, `too_many_segments`, or `too_many_delayed` for events with `delay_ms`: the memory limit is reached.
+        `too_many_ids` occurs only at feature level 1.
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
@@ -6762,10 +6760,6 @@ components:
           type: integer
           minimum: 1
           maximum: 99
-        allow_shorter_id_window:
-          x-stability: experimental
-          description: 'Split even if the remaining memory per data group may not hold the current event ids and idempotency keys. Default: `false`.'
-          type: boolean
         kafka_port: {$ref: '#/components/schemas/KafkaPort'}
 
     KafkaPort:
@@ -6892,7 +6886,7 @@ components:
         total_bytes: {description: The size of its disk, type: integer, format: int64}
         free_bytes: {description: The free space of its disk, type: integer, format: int64}
         reserve_bytes: {description: The free space below which new events are rejected, type: integer, format: int64}
-        event_bytes: {description: The local segments of all topics, type: integer, format: int64}
+        event_bytes: {description: The local segments and id logs of all topics, type: integer, format: int64}
         journal_bytes: {description: The Raft journals, type: integer, format: int64}
         checkpoint_bytes: {description: The checkpoints, type: integer, format: int64}
         other_bytes: {description: 'Catalogs, key indexes, caches, ballast and quarantined directories', type: integer, format: int64}
@@ -7282,12 +7276,12 @@ components:
     MinIdWindow:
       x-stability: experimental
       description: |
-        The minimum deduplication window in milliseconds. An event's id, or the `Idempotency-Key` of a transaction that publishes to the
-        topic, is never evicted within it. New ids get `429 too_many_ids` instead. A new topic has 120000.
+        The deduplication window: the milliseconds for which an event's id is recognized. A new topic has 604800000, which is seven days.
+        At feature level 1, the default is 120000 and the maximum 86400000.
       type: integer
       format: int64
       minimum: 1000
-      maximum: 86400000
+      maximum: 2592000000
 
     SchemaValidation:
       description: |
@@ -7342,6 +7336,7 @@ components:
         - timestamp_type
         - min_id_window_ms
         - id_window_ms
+        - id_bytes
         - replication_factor
         - configs
         - created_at
@@ -7371,8 +7366,13 @@ components:
           x-stability: experimental
           description: |
             The current deduplication window in milliseconds, which is the shortest of the partitions. Only `GET /topic/{name}` reports it,
-            and only while all partitions have a leader.
+            and only while all partitions have a leader. It equals `min_id_window_ms`, except for a while after that was raised.
           type: [integer, 'null']
+          format: int64
+        id_bytes:
+          x-stability: experimental
+          description: The disk space of the event ids, counting one replica per partition
+          type: integer
           format: int64
         replication_factor: {description: 'The factor that was declared for Kafka clients, if any', type: [integer, 'null']}
         configs:
@@ -7410,6 +7410,11 @@ components:
           format: int64
         size_bytes:
           description: 'The size in bytes, counting one replica per partition; `null` if unknown'
+          type: [integer, 'null']
+          format: int64
+        id_bytes:
+          x-stability: experimental
+          description: 'Likewise for the event ids, which are not part of `size_bytes`'
           type: [integer, 'null']
           format: int64
         lag:
@@ -7480,7 +7485,7 @@ components:
           type: array
           items:
             type: object
-            required: [broker, directory, start_offset, end_offset, size_bytes, local_bytes, remote_bytes]
+            required: [broker, directory, start_offset, end_offset, size_bytes, local_bytes, remote_bytes, id_bytes]
             properties:
               broker: {type: integer}
               directory: {type: string}
@@ -7489,6 +7494,7 @@ components:
               size_bytes: {type: integer, format: int64}
               local_bytes: {description: The part of `size_bytes` that is on the broker's disk, type: integer, format: int64}
               remote_bytes: {description: The part that has been offloaded to the bucket, type: integer, format: int64}
+              id_bytes: {description: 'The disk space of the event ids, which is not part of `size_bytes`', type: integer, format: int64}
 
     NewEvent:
       description: An event to publish. Its value may be omitted, except in a compacted topic, where an explicit `null` deletes the key.
@@ -7670,7 +7676,7 @@ components:
 
     IdWindow:
       x-stability: experimental
-      description: 'With ids: the current deduplication window in milliseconds. It is 24 hours, or less if memory is short; see `min_id_window_ms`.'
+      description: 'With ids: the current deduplication window in milliseconds; see `min_id_window_ms`'
       type: integer
       format: int64
 
@@ -8377,7 +8383,7 @@ components:
         repeated: {description: Present if an earlier request committed the same transaction, type: boolean}
         id_window_ms:
           x-stability: experimental
-          description: 'With an `Idempotency-Key`: the age up to which keys are retained'
+          description: 'With an `Idempotency-Key`: the age up to which keys are recognized, which is a day'
           type: integer
           format: int64
         group: {type: string}

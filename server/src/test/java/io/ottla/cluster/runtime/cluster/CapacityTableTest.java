@@ -7,8 +7,6 @@ import io.ottla.server.TestHeaps;
 import io.ottla.state.limit.FairShare;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
-import io.ottla.state.metadata.TopicConfig;
-import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.SequenceWindow;
 import io.ottla.state.queue.QueueCapacity;
@@ -38,9 +36,6 @@ class CapacityTableTest {
       "| `memory` | 400 MiB | 1,280 MiB (default) | 4 GiB |\n|---|--:|--:|--:|\n";
   private static final int DATA_GROUPS = 3;
 
-  /** An id stays for up to a second more than its minimum window. */
-  private static final long WINDOW_SECONDS = TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000 + 1;
-
   private final List<Server> servers = Stream.of(400, 1280, 4096).map(Server::withMemory).toList();
 
   /** A single server with one cluster of three brokers. */
@@ -54,16 +49,6 @@ class CapacityTableTest {
     /** Returns what one holder can use. */
     long share(StateKind kind) {
       return FairShare.available(0, 0, limits.of(kind));
-    }
-
-    /** {@code EventIdTrackerTest} shows that the state machine reaches this number. */
-    long ids() {
-      return DATA_GROUPS * share(StateKind.EVENT_IDS) / IdWindow.HEAP_BYTES_PER_ID;
-    }
-
-    /** A sixteenth is kept for the transactions that have been admitted but not applied. */
-    long transactionKeys() {
-      return DATA_GROUPS * share(StateKind.IDEMPOTENCY_KEYS) * 15 / 16 / IdWindow.HEAP_BYTES_PER_ID;
     }
   }
 
@@ -94,14 +79,7 @@ class CapacityTableTest {
   }
 
   private String eventRows() {
-    return count(
-            "new [event ids](http.md#the-deduplication-window) a second",
-            server -> server.ids() / WINDOW_SECONDS)
-        + count("event ids in one minimum window, such as a day", Server::ids)
-        + count(
-            "new keys of transactions a second",
-            server -> server.transactionKeys() / WINDOW_SECONDS)
-        + inAllGroups("jobs in flight, taken one at a time", QueueCapacity::jobsInFlight)
+    return inAllGroups("jobs in flight, taken one at a time", QueueCapacity::jobsInFlight)
         + inAllGroups(
             "jobs that [wait for a retry, and dead letters](queues-reference.md#limits)",
             QueueCapacity::retryingJobs)

@@ -68,7 +68,7 @@ class LargestMessagesTest {
     add(
         MessageShape.of(),
         """
-        check_schedule confirm_fence control_broker corrupt_range find_sequence
+        check_schedule confirm_fence control_broker corrupt_range find_key find_sequence
         first_timestamp append_time has_partitions latest_timestamp offset_for_timestamp reconcile_clusters
         refresh_metadata reload_tokens reset_webhook_breaker scheduled_retention size_from_offset
         release_voter_directory shortest_id_window state_digest throttle_webhook

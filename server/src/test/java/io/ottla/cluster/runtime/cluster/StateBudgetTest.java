@@ -7,8 +7,6 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
-import io.ottla.state.metadata.TopicConfig;
-import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.SequenceWindow;
 import java.io.IOException;
@@ -123,25 +121,5 @@ class StateBudgetTest {
         .singleElement()
         .asString()
         .containsAnyOf("evicted", kind.errorCode().name().toLowerCase(Locale.ROOT));
-  }
-
-  @Test
-  void documentedDeduplicationWindowsFollowFromTheDefaultLimits() throws IOException {
-    StateLimits limits = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER);
-    long idBytes = limits.of(StateKind.EVENT_IDS);
-
-    assertThat(Files.readString(DOCS.resolve("../README.md")))
-        .contains(
-            "%s at 10 events a second, %s at 100, and %s at 1,000"
-                .formatted(window(idBytes, 10), window(idBytes, 100), window(idBytes, 1_000))
-                .replace(" h ", " hours ")
-                .replace(" min ", " minutes "));
-  }
-
-  /** Returns the window just after an eviction, which leaves at least 7/8 of the ids. */
-  private static String window(long limitBytes, int idsPerSecond) {
-    long seconds = 3 * limitBytes / IdWindow.HEAP_BYTES_PER_ID * 7 / 8 / idsPerSecond;
-    long minutes = Math.max(seconds, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000) / 60;
-    return minutes < 60 ? minutes + " min" : minutes / 60 + " h";
   }
 }

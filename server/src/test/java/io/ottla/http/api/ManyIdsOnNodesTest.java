@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.state.limit.StateKind;
-import io.ottla.state.limit.StateUsage;
-import io.ottla.state.producer.IdWindow;
+import io.ottla.storage.ids.IdRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -25,41 +22,31 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.JsonNode;
 
 /**
- * Tests a partition that remembers as many ids as its three nodes allow. All requests go through a
- * fourth node, which hosts no broker and has far more memory.
+ * Tests a partition on three nodes whose ids exceed 8 MiB, even when compressed. All requests go
+ * through a fourth node, which hosts no broker.
  */
 @Tag("soak")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class FullIdWindowTest {
+class ManyIdsOnNodesTest {
   private static final int BATCH_EVENTS = 10_000;
   private static final int BATCHES = 46;
-
-  /** Enough for 400,000 ids per data group, which exceed 8 MiB even when compressed. */
-  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(1300L << 20);
-
-  /** The oldest batch whose ids are certain to be retained. */
-  private static final int OLD_BATCH = BATCHES - 34;
 
   @TempDir private static Path directory;
   private static EmbeddedNodes nodes;
   private static Api api;
 
   @BeforeAll
-  static void fillWindow() throws Exception {
+  static void publish() throws Exception {
     InstantSource clock = InstantSource.system();
-    BrokerSettings settings =
-        EmbeddedNodes.settingsWith(StableLeaders.settings()).withMemory(MEMORY);
+    BrokerSettings settings = EmbeddedNodes.settingsWith(StableLeaders.settings());
     nodes = EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock);
     nodes.createCluster("c1");
     api = nodes.api(nodes.addNode(directory, MemoryBudget.ofHeap(8L << 30)));
-    var created = send("POST", "/topic", "{'name':'t','partitions':1,'min_id_window_ms':1000}");
+    var created = send("POST", "/topic", "{'name':'t','partitions':1}");
     assertThat(created.status()).as(created.text()).isIn(201, 409);
-    for (int batch = 0; batch < BATCHES; batch++) {
-      assertStoredOnce("t", batch);
-    }
+    assertAllStoredOnce("t");
   }
 
   @AfterAll
@@ -71,56 +58,40 @@ class FullIdWindowTest {
 
   @Test
   @Order(1)
-  void memoryOfTheReplicasLimitsTheIds() {
-    StateUsage ids =
-        dataGroup().queryLeader(new LeaderQuery.ReportUsage()).stream()
-            .filter(usage -> usage.kind() == StateKind.EVENT_IDS)
-            .findAny()
-            .orElseThrow();
+  void anotherNodeShowsTheDiskSpaceOfTheIds() {
+    long recordBytes = (long) BATCHES * BATCH_EVENTS * IdRecord.BYTES;
 
-    assertThat(ids.limit()).isLessThan((long) BATCHES * BATCH_EVENTS * IdWindow.HEAP_BYTES_PER_ID);
-    assertThat(ids.used()).isBetween(ids.limit() / 4 * 3, ids.limit());
+    assertThat(api.get("/topic/t").ok(200).findValues("id_bytes"))
+        .hasSize(1 + 3)
+        .allSatisfy(bytes -> assertThat(bytes.asLong()).isGreaterThan(recordBytes / 2));
+    await()
+        .untilAsserted(() ->
+            assertThat(api.get("/topic?view=summary").ok(200).findValues("id_bytes"))
+                .anyMatch(bytes -> bytes.asLong(0) >= recordBytes));
   }
 
   @Test
   @Order(2)
-  void idsLeaveMemoryForProducers() {
-    long producer = send("POST", "/producer", "{'name':'p'}").ok(201).get("producer_id").asLong();
-
-    assertThat(
-            send("POST", "/events?topic=t&sequence=0&producer_id=" + producer, "[{'value':1}]")
-                .status())
-        .isIn(200, 201);
-  }
-
-  @Test
-  @Order(3)
   void topicIsRestoredWithAllIds(@TempDir Path backups) throws Exception {
     nodes.moveControllerTo(dataGroup().leaderNode().orElseThrow() % 3 + 1);
     TestBackup backup = TestBackup.create(api, "c1", backups);
 
     backup.restore(api, "topics=t&as=copy").ok(201);
 
-    for (int batch = OLD_BATCH; batch < BATCHES; batch += 11) {
-      assertStoredOnce("copy", batch);
-    }
+    assertAllStoredOnce("copy");
   }
 
   @Test
-  @Order(4)
-  void splitThatWouldEvictIdsNeedsConsent() {
-    JsonNode problem =
-        send("PATCH", "/cluster/c1", "{'num_brokers':6}").problem(409, "id_window_would_shrink");
+  @Order(3)
+  void splitKeepsAllIds() {
+    assertThat(send("PATCH", "/cluster/c1", "{'num_brokers':6}").ok(200).get("brokers")).hasSize(6);
 
-    assertThat(problem.get("detail").asString()).contains("event_ids", "allow_shorter_id_window");
-    assertStoredOnce("t", OLD_BATCH);
-    await()
-        .untilAsserted(() ->
-            assertThat(
-                    send("PATCH", "/cluster/c1", "{'num_brokers':6,'allow_shorter_id_window':true}")
-                        .ok(200)
-                        .get("brokers"))
-                .hasSize(6));
+    assertAllStoredOnce("t");
+    assertAllStoredOnce("copy");
+  }
+
+  private static void assertAllStoredOnce(String topic) {
+    IntStream.range(0, BATCHES).forEach(batch -> assertStoredOnce(topic, batch));
   }
 
   private static DataGroup dataGroup() {
@@ -141,11 +112,11 @@ class FullIdWindowTest {
         .containsExactly(String.valueOf(end - 1));
   }
 
-  /** Sends a request and, like a real client, retries during leader elections and at the limit. */
+  /** Sends a request and, like a real client, retries during leader elections. */
   private static Api.Response send(String method, String path, String body) {
     return await()
         .until(
             () -> api.send(method, path, body.replace('\'', '"')),
-            response -> response.status() != 503 && response.status() != 429);
+            response -> response.status() != 503);
   }
 }

@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.FeatureLevel;
+import io.ottla.cluster.directory.identity.ClusterFiles;
+import io.ottla.cluster.directory.identity.DeploymentFiles;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.metadata.Topic;
@@ -16,17 +20,21 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests the minimum deduplication window over HTTP, on a server whose memory holds only some
- * thousand ids. JSON literals use single quotes in place of double quotes.
+ * Tests the deduplication window of feature level 1 over HTTP, on a server whose memory holds only
+ * some thousand ids. JSON literals use single quotes in place of double quotes.
  */
 @Tag("merge")
-class MinIdWindowTest {
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class HeapIdWindowTest {
   private static final long DAY_MS = 86_400_000;
   private static final String SECRET = "a-secret-that-is-long-enough-0123456789";
 
@@ -39,6 +47,11 @@ class MinIdWindowTest {
 
   @BeforeAll
   static void start() throws IOException {
+    var disk = new SystemDisk();
+    List<Path> data = List.of(directory);
+    var files = DeploymentFiles.open(disk, data, new ClusterFiles(disk, data));
+    files.setFeatureLevel(FeatureLevel.V1_0);
+    files.reserveClusterNumber(1);
     server =
         EmbeddedDeployment.open(
             directory,
@@ -70,7 +83,7 @@ class MinIdWindowTest {
     assertThat(publish("t", "{'id':'o-1','value':1}").ok(201).path("repeated").asBoolean())
         .isTrue();
     JsonNode problem = rejection.problem(429, "too_many_ids");
-    assertThat(problem.get("detail").asString()).contains("min_id_window_ms");
+    assertThat(problem.get("detail").asString()).contains("ottla feature upgrade");
     assertThat(problem.get("retriable").asBoolean()).isTrue();
     assertThat(problem.get("may_be_appended").asBoolean()).isFalse();
     publish("t", "{'value':'without an id'}").ok(201);
@@ -115,24 +128,15 @@ class MinIdWindowTest {
     JsonNode topic = api.get("/topic/t").ok(200);
     assertThat(topic.get("min_id_window_ms").asLong()).isEqualTo(1000);
     assertThat(topic.get("id_window_ms").asLong()).isBetween(1000L, DAY_MS - 1);
-    assertThat(
-            api.get("/metrics")
-                .text()
-                .lines()
-                .filter(line -> line.matches("ottla_id_window_seconds.*event_ids.*"))
-                .map(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
-                .filter(seconds -> seconds < DAY_MS / 1e3))
-        .hasSize(1);
   }
 
   @Test
-  void uploadWithMoreIdsThanFitWaitsAndStoresEachLineOnce() {
-    createTopic("t", 1, 1000);
+  void defaultIsTwoMinutesAndTheMaximumADay() {
+    JsonNode topic = post("/topic", "{'name':'t'}").ok(201);
 
-    assertThat(upload(TOO_MANY_IDS).ok(201).get("count").asInt()).isEqualTo(TOO_MANY_IDS);
-
-    assertThat(api.get("/topic/t").ok(200).at("/partition_details/0/end_offset").asInt())
-        .isEqualTo(TOO_MANY_IDS);
+    assertThat(topic.get("min_id_window_ms").asLong()).isEqualTo(120_000);
+    assertThat(api.send("PATCH", "/topic/t", "{\"min_id_window_ms\":" + (DAY_MS + 1) + "}").text())
+        .contains("ottla feature upgrade");
   }
 
   @Test
@@ -172,10 +176,29 @@ class MinIdWindowTest {
     assertThat(commit.apply(0).json().path("repeated").asBoolean()).isTrue();
     assertThat(rejection.json().get("may_be_appended").asBoolean()).isFalse();
     assertThat(rejection.problem(429, "too_many_ids").get("detail").asString())
-        .contains("idempotency_keys", "min_id_window_ms");
+        .contains("idempotency_keys", "ottla feature upgrade");
     post("/transaction", transaction).ok(201);
     api.send("PATCH", "/topic/t", "{\"min_id_window_ms\":120000}").ok(200);
     commit.apply(keysOfOneCoordinator.size() - 1).ok(201);
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void raisingTheLevelKeepsIdsAndKeysAndEndsTheLimit() {
+    createTopic("t", 1, DAY_MS);
+    post("/topic", "{'name':'other'}").ok(201);
+    String transaction = "{'events':[{'topic':'other','value':1}]}";
+    post("/transaction", transaction, "Idempotency-Key", "before").ok(201);
+    fill().problem(429, "too_many_ids");
+
+    server.deployment().raiseFeatureLevel(FeatureLevel.V2_0);
+
+    publish("t", batch("after", TOO_MANY_IDS)).ok(201);
+    assertThat(publish("t", batch("large-0", 1_000)).ok(201).get("events"))
+        .allMatch(event -> event.path("repeated").asBoolean());
+    assertThat(
+            post("/transaction", transaction, "Idempotency-Key", "before").ok(201).has("repeated"))
+        .isTrue();
   }
 
   /** Publishes new ids to topic {@code t}, and returns the first rejection. */
