@@ -112,7 +112,7 @@ final class TopicFields {
             .withMaxRecordBytes(maxRecordBytes.orElse(config.maxRecordBytes()))
             .withTimestampType(timestampType.orElse(config.timestampType()))
             .withSchemaValidation(validation.orElse(config.schemaValidation()))
-            .withMinIdWindowMs(minIdWindowMs.orElse(config.minIdWindowMs()))
+            .withMinIdWindowMs(minIdWindowMs)
             .withDeclaredReplicas(replicas.orElse(config.declaredReplicas()));
   }
 

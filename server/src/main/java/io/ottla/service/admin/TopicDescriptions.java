@@ -1,6 +1,7 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.node.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.cluster.runtime.broker.Broker;
@@ -87,7 +88,7 @@ final class TopicDescriptions {
         topic.name(),
         cluster.name(),
         topic.config(),
-        cluster.partitionConfig(topic).minIdWindowMs(),
+        ServingCluster.partitionConfig(topic, cluster.featureLevel()).minIdWindowMs(),
         topic.internal(),
         topic.createdAtMs(),
         cluster.view().queuesOf(topic.name()).stream()

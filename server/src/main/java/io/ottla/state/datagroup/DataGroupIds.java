@@ -60,7 +60,7 @@ public final class DataGroupIds {
   /** Returns the age below which a partition has all ids. */
   long windowMs(PartitionId partition, long nowMs) {
     return logs.find(partition)
-        .map(log -> Math.clamp(nowMs - log.ids().tail().forgottenUpToMs(), 0, log.windowMs()))
+        .map(log -> Math.clamp(nowMs - log.ids().forgottenUpToMs(), 0, log.windowMs()))
         .orElseGet(() -> heap.windowMs(partition, nowMs));
   }
 

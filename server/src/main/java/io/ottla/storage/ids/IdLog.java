@@ -115,6 +115,15 @@ public final class IdLog {
     return tail;
   }
 
+  /** Returns the guarded time up to which lookups may miss records, also because of damage. */
+  public long forgottenUpToMs() {
+    long lastMissing = Math.max(ignoredBelow, log.startOffset()) - 1;
+    SegmentSummary segment = log.segments(lastMissing, lastMissing).getFirst();
+    return Math.max(
+        tail().forgottenUpToMs(),
+        segment.baseOffset() <= lastMissing ? segment.lastAppendTimeMs() : 0);
+  }
+
   /** Returns the disk space that the blocks and their index take. */
   public long sizeBytes() {
     return log.sizeBytes() + index.sizeBytes();
@@ -230,6 +239,7 @@ public final class IdLog {
     long intactFrom = blocks.intactFrom();
     if (intactFrom <= log.startOffset()) {
       damagedSinceMs = NOT_DAMAGED;
+      ignoredBelow = 0;
       return intactFrom;
     }
     damagedSinceMs = Math.min(damagedSinceMs, nowMs);

@@ -135,8 +135,10 @@ class HeapIdWindowTest {
     JsonNode topic = post("/topic", "{'name':'t'}").ok(201);
 
     assertThat(topic.get("min_id_window_ms").asLong()).isEqualTo(120_000);
-    assertThat(api.send("PATCH", "/topic/t", "{\"min_id_window_ms\":" + (DAY_MS + 1) + "}").text())
-        .contains("ottla feature upgrade");
+    for (long windowMs : List.of(DAY_MS + 1, 7 * DAY_MS)) {
+      assertThat(api.send("PATCH", "/topic/t", "{\"min_id_window_ms\":" + windowMs + "}").text())
+          .contains("ottla feature upgrade");
+    }
   }
 
   @Test

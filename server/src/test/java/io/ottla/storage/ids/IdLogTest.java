@@ -117,10 +117,12 @@ class IdLogTest {
         .isThrownBy(() -> log.find(hashes, NOW_MS))
         .withMessageContaining("being repaired");
     assertThat(log.find(hashes, laterMs).records()).containsExactly(appended.getLast());
+    assertThat(log.forgottenUpToMs()).isEqualTo(NOW_MS);
 
     segments.repair().setSource((_, _) -> Optional.of(intact.duplicate()));
     assertThat(segments.repair().retryRepairs()).isEqualTo(1);
     assertFound(appended.getFirst(), appended.getLast());
+    assertThat(log.forgottenUpToMs()).isZero();
   }
 
   @Test
