@@ -2,8 +2,12 @@
 
 import asyncio
 import contextvars
+import copy
+import dataclasses
 import itertools
 import json
+import pickle
+import re
 import time
 from contextlib import suppress
 from unittest.mock import patch
@@ -418,6 +422,7 @@ class RawValueTest(StubTest):
         '"key":{"a":1,"value":2},"key_schema_id":7,"value":%s,"headers":{}',
         '"key_base64":"/w==","value":%s,"header_list":[{"name":"a","value":"b"}]',
         '"key":null,"value":%s,"future_field":1,"headers":{}',
+        '"headers":{"a":"","value":""},"key":"{","value":%s',
     )
 
     def test_finds_the_text_of_each_value_whatever_surrounds_it(self):
@@ -432,4 +437,28 @@ class RawValueTest(StubTest):
     def test_returns_events_that_equal_constructed_ones(self):
         self.server.reply_with(Reply(200, json.dumps({"cluster": "main", "events": [event(0, value=2**70)], "cursor": "c"})))
         [read] = self.ottla.read("t").events
-        self.assertEqual(vars(read), vars(Event("t", 0, 0, 0, None, None, 2**70, {}, "0-0", raw_value=str(2**70))))
+        self.assertEqual(read, Event("t", 0, 0, 0, None, None, 2**70, {}, "0-0", raw_value=str(2**70)))
+
+    def test_converts_and_copies_an_event_whose_raw_value_was_never_used(self):
+        self.server.respond = lambda request: {"cluster": "main", "events": [event(0, value={"a": 1.5})], "cursor": "c"}
+        constructed = Event("t", 0, 0, 0, None, None, {"a": 1.5}, {}, "0-0", raw_value='{"a": 1.5}')
+
+        for copy_of in copy.copy, copy.deepcopy, dataclasses.replace, lambda each: pickle.loads(pickle.dumps(each)):
+            self.assertEqual(vars(copy_of(self.ottla.read("t").events[0])), vars(constructed))
+        for convert in repr, dataclasses.asdict, dataclasses.astuple:
+            self.assertEqual(convert(self.ottla.read("t").events[0]), convert(constructed))
+
+    def test_finds_a_raw_value_only_at_its_first_use(self):
+        self.server.reply_with(Reply(200, json.dumps({"cluster": "main", "events": [event(0, value=1), event(1, value=2)], "cursor": "c"})))
+
+        with patch("ottla._events.find_raw_value", return_value="found") as find:
+            used, _ = self.ottla.read("t").events
+            self.assertEqual([used.raw_value, used.raw_value, find.call_count], ["found", "found", 1])
+
+    def test_keeps_no_text_of_the_page_but_its_own(self):
+        events = [event(0, value="first"), event(1, value="last")]
+        for separators in (",", ":"), (", ", ": "):
+            self.server.reply_with(Reply(200, json.dumps({"cluster": "main", "events": events, "cursor": "tail"}, separators=separators)))
+
+            kept = [re.findall("first|last|tail", repr(vars(each))) for each in self.ottla.read("t").events]
+            self.assertEqual([set(words) for words in kept], [{"first"}, {"last"}])

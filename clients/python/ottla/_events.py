@@ -9,9 +9,11 @@ from datetime import UTC, datetime
 from typing import Any, TypeVar
 
 from ._json import to_json
+from ._raw_values import SOURCE, find_raw_value
 from ._trace import trace_context_of
 
 _T = TypeVar("_T")
+_E = TypeVar("_E", bound="Event")
 
 #: Stability: stable.
 Headers = Mapping[str, str | bytes | None]
@@ -50,6 +52,25 @@ class Event:
     def trace_context(self) -> dict[str, str]:
         """The W3C headers `traceparent` and `tracestate`, which can be used as HTTP headers. Empty if the event has none."""
         return trace_context_of(self.headers)
+
+    def __getstate__(self) -> dict[str, object]:
+        """Gives copies and pickles exactly the fields."""
+        return {name: value for name, value in vars(self).items() if name != SOURCE} | {"raw_value": self.raw_value}
+
+
+class _LazyRawValue:
+    """Finds the `raw_value` of a parsed event at its first use. It has no `__set__`, so the instance's own attribute hides it."""
+
+    def __get__(self, event: Event | None, owner: type) -> str | None:
+        if event is None:
+            return None
+        source = vars(event)[SOURCE]
+        raw_value = vars(event)["raw_value"] = source and find_raw_value(source)
+        return raw_value
+
+
+# Set afterwards, because `dataclass` would take it for the default of the field.
+Event.raw_value = _LazyRawValue()  # type: ignore[assignment]
 
 
 @dataclass(frozen=True)
@@ -169,12 +190,21 @@ def _create(kind: type[_T], fields: dict[str, object]) -> _T:
 
 
 def parse_event(fields: Any) -> Event:
+    return _create(Event, _attributes_of(fields))
+
+
+def parse_event_as(kind: type[_E], fields: Any, **added: object) -> _E:
+    """Like `parse_event`, for a subclass. Takes all fields that the subclass adds."""
+    return _create(kind, _attributes_of(fields) | added)
+
+
+def _attributes_of(fields: Any) -> dict[str, object]:
     get = fields.get
     if "header_list" in fields:
         headers = {header["name"]: _decode("value", header) for header in fields["header_list"]}
     else:
         headers = get("headers") or {}
-    attributes = {
+    return {
         "topic": fields["topic"],
         "partition": fields["partition"],
         "offset": fields["offset"],
@@ -184,13 +214,12 @@ def parse_event(fields: Any) -> Event:
         "value": fields["value"] if "value" in fields else _decode("value", fields),
         "headers": headers,
         "uid": fields["uid"],
-        "raw_value": get("raw_value"),
+        SOURCE: get(SOURCE),
         "schema_id": get("schema_id"),
         "key_schema_id": get("key_schema_id"),
         "decode_error": get("decode_error"),
         "cursor": get("cursor"),
     }
-    return _create(Event, attributes)
 
 
 def create_receipt(cluster: str, topic: str, result: Any) -> Receipt:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, cast
 
-from ._events import Event, Receipt, encode, iso_time, key_field, milliseconds, parse_event, position_of, selector_fields
+from ._events import Event, Receipt, encode, iso_time, key_field, milliseconds, parse_event_as, position_of, selector_fields
 from ._log import warn
 from ._raw_values import parse_events
 from ._resend import range_fields, resend
@@ -181,8 +181,9 @@ def _warn_of_skipped(queue: str, response: Any) -> None:
 
 
 def _parse_job(fields: Any) -> JobDescription:
-    return JobDescription(
-        **vars(parse_event(fields)),
+    return parse_event_as(
+        JobDescription,
+        fields,
         state=fields["state"],
         outcome=fields.get("outcome"),
         delivery=fields.get("delivery"),

@@ -8,9 +8,9 @@ import contextvars
 import queue
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Any
+from typing import TypeVar
 
-from ._events import parse_event
+from ._events import parse_event_as
 from ._handler import await_handler, run_handler
 from ._job import AsyncJob, Job
 from ._lease import Lease, QueueClient
@@ -20,16 +20,18 @@ from ._stop_conditions import StopConditions
 from ._threads import hand_over, start_thread
 from ._worker import Attempt, Worker
 
+_J = TypeVar("_J", Job, AsyncJob)
 
-def _job_fields(lease: Lease) -> dict[str, Any]:
-    return {**vars(parse_event(lease.event)), "delivery": lease.event["delivery"], "_lease": lease}
+
+def _parse_job(kind: type[_J], lease: Lease) -> _J:
+    return parse_event_as(kind, lease.event, delivery=lease.event["delivery"], _lease=lease)
 
 
 def _call(handle: Callable[[Job], object], attempt: Attempt) -> BaseException | None:
     owner = current_process()
     try:
         if attempt.begin():
-            job = Job(**_job_fields(attempt.lease))
+            job = _parse_job(Job, attempt.lease)
             run_handler(handle, job, job.headers)
     except BaseException as error:
         if current_process() != owner:
@@ -123,7 +125,7 @@ async def work_async(
     async def call(attempt: Attempt) -> BaseException | None:
         try:
             if attempt.begin():
-                job = AsyncJob(**_job_fields(attempt.lease))
+                job = _parse_job(AsyncJob, attempt.lease)
                 await await_handler(handle, job, job.headers)
         except BaseException as error:
             if current_process() != owner:
