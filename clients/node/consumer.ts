@@ -179,6 +179,7 @@ function handleEach<T>({ events, member, shutdown }: Delivery<T>, handle: (event
       if (shutdown.isStopped || !member.mayHandle(event)) return false;
       await handle(event);
       if (performance.now() - sliceStartMs < TIME_SLICE_MS) continue;
+      member.noteProgress();
       await nextTurn();
       sliceStartMs = performance.now();
     }

@@ -40,6 +40,9 @@ const REPORT_TIMEOUT_MS = 2000;
 /** Also bounds the time for which another member waits for a partition, apart from the running handler. */
 const MAX_HEARTBEAT_INTERVAL_MS = 5000;
 
+/** The interval while the handlers advance within a page. No poll reports a rebalance then, and a page can take minutes. */
+const BUSY_HEARTBEAT_INTERVAL_MS = 500;
+
 /**
  * A member of a consumer group. It sends heartbeats until it leaves, and polls one page ahead of the page in use.
  *
@@ -61,6 +64,8 @@ export class Member<T> {
   readonly #sessionTimeoutMs: number;
   readonly #skips: SkipLog;
   readonly #heartbeats: ReturnType<typeof setInterval>;
+  /** The additional heartbeat that is scheduled or in flight. */
+  #busyHeartbeat: ReturnType<typeof setTimeout> | undefined;
   readonly #left = new AbortController();
   /** When the last successful heartbeat or poll was sent. */
   #renewedAt = now();
@@ -120,6 +125,7 @@ export class Member<T> {
 
   async #receive(response: Promise<GroupPage<T>>, polling: Polling): Promise<GroupPage<T> | undefined> {
     this.#ahead = undefined;
+    this.#cancelBusyHeartbeat();
     const page = await this.#shutdown.unlessStopped(response).catch((error) => {
       this.isUnknown = error instanceof OttlaError && error.code === 'consumer_not_found';
       if (!this.isUnknown) throw error;
@@ -171,6 +177,21 @@ export class Member<T> {
     return !this.#hasLapsed && this.#usablePartitions?.has(partition) === true;
   }
 
+  /** Records that the handlers have advanced within a page. Unless the page ends soon, an additional heartbeat follows. */
+  noteProgress(): void {
+    if (this.#busyHeartbeat) return;
+    const timer = setTimeout(async () => {
+      await this.#sendHeartbeat();
+      if (this.#busyHeartbeat === timer) this.#busyHeartbeat = undefined;
+    }, BUSY_HEARTBEAT_INTERVAL_MS);
+    this.#busyHeartbeat = timer;
+  }
+
+  #cancelBusyHeartbeat(): void {
+    clearTimeout(this.#busyHeartbeat);
+    this.#busyHeartbeat = undefined;
+  }
+
   /**
    * Records a handler's error, unless the event may not be its cause.
    *
@@ -185,6 +206,7 @@ export class Member<T> {
   async leave(): Promise<void> {
     await this.#reportFailure();
     clearInterval(this.#heartbeats);
+    this.#cancelBusyHeartbeat();
     this.#left.abort();
     const request = { method: 'DELETE', path: `/consumer/${this.id}`, expects: NO_CONTENT };
     try {

@@ -70,7 +70,7 @@ class Group {
 
 const SESSION_MS = 3_600_000;
 
-/** Even in a long session, because only a heartbeat reports a rebalance while the page ahead waits. */
+/** Even in a long session, because only a heartbeat reports a rebalance while one handler runs. */
 const HEARTBEAT_INTERVAL_MS = 5000;
 
 /**
@@ -126,6 +126,22 @@ describe('a consumer', () => {
       assert.deepEqual([handled, group.committed], [['0/0', '0/3', '1/3'], [4, 4]]);
     });
   }
+
+  it('notices a revocation within a long page without the periodic heartbeat', async (t) => {
+    const group = Object.assign(new Group(4000, 2000), { assignment: [0] });
+    const stop = new AbortController();
+    const { ottla } = await startStub(t, (request) => {
+      const reply = group.respond(request);
+      if (request.query.has('cursor') && group.assignment.length > 0) group.revoke(0);
+      if (group.released.length > 0) stop.abort();
+      return reply;
+    });
+    t.mock.method(globalThis, 'setInterval', () => undefined);
+
+    await ottla.consume('t', { group: 'g', sessionTimeoutMs: SESSION_MS, signal: stop.signal }, () => sleep(5));
+
+    assert.ok(group.released[0].offset < group.pageSize);
+  });
 
   it('commits within a page, while a handler runs', async (t) => {
     const group = new Group(3);

@@ -81,6 +81,19 @@ class ConsumerTest(StubTest):
         self.consume(self.ottla.consume, lambda: self.answer_heartbeats_with(self.membership([1], revoking=[0])))
         self.assert_left_the_page(commits=[self.FIRST_EVENT])
 
+    def test_notices_a_revocation_within_a_long_page_without_the_periodic_heartbeat(self):
+        events = [event(offset) for offset in range(2000)]
+        self.pages = [self.page(events, [0, 1])]
+        self.heartbeat = self.membership([1], revoking=[0])
+
+        def handle(event):
+            self.handled.append(event)
+            time.sleep(0.005)
+
+        with patch.multiple("ottla._member", _MAX_HEARTBEAT_INTERVAL_SECONDS=600, _BUSY_HEARTBEAT_INTERVAL_SECONDS=0.01):
+            self.ottla.consume("t", handle, group="g", session_timeout=600, stop=self.stop)
+        self.assertLess(len(self.handled), len(events))
+
     def test_does_not_resume_a_page_when_a_heartbeat_revives_its_session(self):
         clock = self.enterContext(patch("ottla._member._now", side_effect=time.monotonic))
 

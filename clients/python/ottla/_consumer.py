@@ -61,6 +61,7 @@ class GroupReader(ABC, Generic[_W]):
         if self._is_stopped():
             return False
         if self._has_work() and not self._commits.is_overdue():
+            self._member.note_progress()
             return True
         return bool(await until_stopped(self._advance(), self._is_stopped))
 

@@ -3,6 +3,7 @@
 import asyncio
 import math
 import time
+from contextlib import suppress
 from functools import partial
 from typing import Any, TypedDict
 
@@ -18,6 +19,8 @@ _POLL_WAIT_SECONDS = 1
 _REPORT_TIMEOUT = 2
 # Also bounds the time for which another member waits for a partition, apart from the running handler.
 _MAX_HEARTBEAT_INTERVAL_SECONDS = 5
+# The interval while the handlers advance within a page. No poll reports a rebalance then, and a page can take minutes.
+_BUSY_HEARTBEAT_INTERVAL_SECONDS = 0.5
 
 
 class GroupOptions(TypedDict, total=False):
@@ -72,6 +75,7 @@ class Member:
         self.id: int | None = None
         self._joining: asyncio.Task[None] | None = None
         self._heartbeats: asyncio.Task[None] | None = None
+        self._is_busy = asyncio.Event()
         self._is_leaving = False
         # The earliest time at which the server may end the session.
         self._expires_at = -math.inf
@@ -86,6 +90,10 @@ class Member:
         """Returns whether a handler may start for an event of the latest page."""
         # In this order, because a heartbeat sets the flag before it extends an expired session.
         return _now() < self._expires_at and not self._must_poll
+
+    def note_progress(self) -> None:
+        """Records that the handlers have advanced within a page, which makes the next heartbeat come sooner."""
+        self._is_busy.set()
 
     async def poll(self, cursor: str | None) -> Page:
         """Joins if necessary, and returns the next page. Retries indefinitely."""
@@ -175,7 +183,11 @@ class Member:
         interval = min(self._session_timeout / 3, _MAX_HEARTBEAT_INTERVAL_SECONDS)
         sent_at = _now()
         while True:
-            await asyncio.sleep(sent_at + interval - _now())
+            await asyncio.sleep(sent_at + min(interval, _BUSY_HEARTBEAT_INTERVAL_SECONDS) - _now())
+            self._is_busy.clear()
+            with suppress(TimeoutError):
+                async with asyncio.timeout(sent_at + interval - _now()):
+                    await self._is_busy.wait()
             sent_at = _now()
             try:
                 response = await Call(self._transport, self._session_timeout / 3).send_with_retries(request)

@@ -492,7 +492,7 @@ public final class ConsumeCommand extends ServerCommand {
             context.retrier(),
             printer,
             console(),
-            GroupSession.MAX_HEARTBEAT_INTERVAL);
+            GroupSession.BUSY_HEARTBEAT_INTERVAL);
     List<PartitionBounds> partitions = initialBounds(context);
     Map<Integer, Long> endOffsets =
         follow

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Consumes and prints events as a member of a consumer group. Commits the offsets of printed events
- * every few seconds, after each page and on exit. Not thread-safe, except for {@link #stop}.
+ * with each heartbeat, after each page and on exit. Not thread-safe, except for {@link #stop}.
  *
  * <p>A write blocks while the reader of the output is slow, so another thread prints each page. The
  * calling thread sends all requests, except for the poll that fetches the next page meanwhile.

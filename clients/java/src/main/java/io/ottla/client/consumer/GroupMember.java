@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client side of the HTTP consumer group protocol, for one member. Each poll carries the cursor
- * of the previous response. Not thread-safe, except for {@link #heartbeat} and {@link
- * #commitInBackground}.
+ * of the previous response. Not thread-safe, except for {@link #heartbeat}, {@link
+ * #heartbeatIfBusy} and {@link #commitInBackground}.
  *
  * <p>While the records of a full page are taken, the next page is fetched <em>ahead</em>. That poll
  * does not wait for events, commits nothing, and releases no partition. Its page is used only if
@@ -47,6 +47,9 @@ final class GroupMember {
 
   /** The position after the records that have been taken. */
   private Position position = Position.START;
+
+  /** Whether further records of the page have been taken since {@link #heartbeatIfBusy}. */
+  private volatile boolean isBusy;
 
   private @Nullable Future<GroupPage> pageAhead;
   private @Nullable Request failureReport;
@@ -88,6 +91,9 @@ final class GroupMember {
 
   /** Returns the next records of the page, and moves past them. */
   List<ConsumerRecord> take(int maxRecords) {
+    if (!isBusy && position.count() > 0) {
+      isBusy = true;
+    }
     List<ConsumerRecord> records = position.peek(maxRecords);
     position = position.plus(records.size());
     return records;
@@ -111,6 +117,7 @@ final class GroupMember {
    * not skip records.
    */
   GroupPage nextPage(Duration maxWait) {
+    isBusy = false;
     committer.throwIfFailed();
     GroupPage ahead = awaitPageAhead();
     if (!position.isAtEndOfPage()) {
@@ -202,6 +209,14 @@ final class GroupMember {
         session.invalidatePage();
       }
       throw e;
+    }
+  }
+
+  /** Like {@link #heartbeat}, if the application has advanced within its page since last time. */
+  void heartbeatIfBusy(Transport transport) {
+    if (isBusy) {
+      isBusy = false;
+      heartbeat(transport);
     }
   }
 

@@ -26,6 +26,12 @@ public final class GroupSession {
   /** The longest time between heartbeats. */
   public static final Duration MAX_HEARTBEAT_INTERVAL = Duration.ofSeconds(3);
 
+  /**
+   * The time between heartbeats while the records of a page are being processed. No poll reports a
+   * rebalance then, and a page can take minutes.
+   */
+  public static final Duration BUSY_HEARTBEAT_INTERVAL = Duration.ofMillis(500);
+
   private final long timeoutMs;
   private final LongSupplier monotonicClockMs;
   private final LongSupplier wallClockMs;

@@ -308,6 +308,7 @@ public final class OttlaConsumer implements AutoCloseable {
           List.of(
               requestThread.repeat(
                   config.heartbeatInterval, transport -> keepAlive(joined, transport)),
+              requestThread.repeat(GroupSession.BUSY_HEARTBEAT_INTERVAL, joined::heartbeatIfBusy),
               requestThread.repeat(config.commitInterval, joined::commitInBackground));
     }
     return member;

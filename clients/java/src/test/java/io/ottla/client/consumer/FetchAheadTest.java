@@ -125,6 +125,18 @@ class FetchAheadTest {
   }
 
   @Test
+  void progressWithinAPageSendsAHeartbeatBeforeThePeriodicOne() {
+    open(NEVER, true);
+    poll();
+    awaitRequests(POLL, 2);
+    group.unassign(1);
+
+    poll();
+
+    soon().until(() -> consumer.assignment().size() == 1);
+  }
+
+  @Test
   void explicitCommitsCoverWhatWasReturned() {
     group.committed.put(0, 6L);
     open(NEVER, true);
