@@ -391,7 +391,7 @@ class AsyncHandlerTest(StubTest):
             steps.append(event.offset)
             asyncio.get_running_loop().call_soon(self.stop.set)
 
-        with patch("ottla._consumer.TURN_SECONDS", -1):
+        with patch("ottla._loop._TURN_SECONDS", -1):
             asyncio.run(self.consume(handle))
         self.assertEqual(steps, [0])
 

@@ -2,7 +2,6 @@
 
 import asyncio
 import ssl
-import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping
 from contextlib import closing
 from datetime import datetime
@@ -16,7 +15,7 @@ from ._http import close_connections
 from ._job import AsyncJob
 from ._jobs import AsyncJobs
 from ._lease import QueueClient
-from ._loop import TURN_SECONDS, run_async
+from ._loop import in_turns, run_async
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import AsyncProducer
@@ -164,12 +163,11 @@ class AsyncOttla:
         with closing(reader):
             while page := await run_async(reader.poll(cursor)):
                 cursor = page.cursor
-                turn_ends_at = time.monotonic() + TURN_SECONDS
-                for event in page.events:
-                    yield event
-                    if time.monotonic() > turn_ends_at:
+                for event in in_turns(page.events):
+                    if event is None:
                         await asyncio.sleep(0)
-                        turn_ends_at = time.monotonic() + TURN_SECONDS
+                    else:
+                        yield event
 
     async def read(
         self,

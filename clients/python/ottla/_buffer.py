@@ -113,8 +113,9 @@ class Buffer:
         self._failure = _FirstFailure()
         self._logged_kinds: set[str] = set()
 
-    def add(self, events: list[BufferedEvent], size_bytes: int) -> bool:
-        """Adds events with their total size, without blocking. Returns False if the caller should then `wait_for_space`. Thread-safe."""
+    def add(self, events: list[BufferedEvent]) -> bool:
+        """Adds events without blocking. Returns False if the caller should then `wait_for_space`. Thread-safe."""
+        size_bytes = events[0].size_bytes if len(events) == 1 else sum(event.size_bytes for event in events)
         with self._lock:
             self._thread = self._thread or start_thread("ottla-producer", self._run_thread, daemon=False)
             buffered_bytes = self._added_bytes - self._completed_bytes

@@ -3,7 +3,6 @@
 import asyncio
 import ssl
 import threading
-import time
 from collections.abc import Callable, Generator, Iterable, Mapping
 from contextlib import closing
 from datetime import datetime
@@ -18,7 +17,7 @@ from ._handler import run_handler
 from ._http import close_connections
 from ._job import Job
 from ._lease import QueueClient
-from ._loop import TURN_SECONDS, run_blocking, until_stopped
+from ._loop import in_turns, run_blocking, until_stopped
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import Producer
@@ -283,14 +282,13 @@ class Ottla:
         with closing(reader):
             while not stop.is_set() and (page := run_blocking(until_stopped(reader.poll(cursor), stop.is_set))):
                 cursor = page.cursor
-                turn_ends_at = time.monotonic() + TURN_SECONDS
-                for event in page.events:
+                for event in in_turns(page.events):
                     if stop.is_set():
                         return
-                    yield event
-                    if time.monotonic() > turn_ends_at:
+                    if event is None:
                         run_blocking(asyncio.sleep(0))  # Under gevent, this lets other greenlets run.
-                        turn_ends_at = time.monotonic() + TURN_SECONDS
+                    else:
+                        yield event
 
     def read(
         self,

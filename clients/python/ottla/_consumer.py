@@ -15,7 +15,7 @@ from ._errors import OttlaError
 from ._events import Event, NewEvent, encode, position_of
 from ._handler import UnusableHandler, reason_of
 from ._log import warn
-from ._loop import STOP_SECONDS, TURN_SECONDS, until_stopped
+from ._loop import STOP_SECONDS, in_turns, until_stopped
 from ._member import GroupOptions, Member
 from ._reader import MAX_PAGE_EVENTS, Page
 from ._transaction import commit_transaction, serialize_events
@@ -102,13 +102,10 @@ class GroupReader(ABC, Generic[_W]):
     def _events_of_turn(self) -> Iterator[tuple[Event, Mapping[str, object]]]:
         assert self._page
         events, is_stopped, may_handle = self._page.events, self._is_stopped, self._member.may_handle
-        ends_at = time.monotonic() + TURN_SECONDS
-        for index in range(self._handled_count, len(events)):
-            if is_stopped() or not may_handle():
+        for index in in_turns(range(self._handled_count, len(events))):
+            if index is None or is_stopped() or not may_handle():
                 return
             yield events[index], events[index].headers
-            if time.monotonic() > ends_at:
-                return
 
     async def _commit_at_close(self) -> None:
         try:

@@ -9,7 +9,8 @@ import logging
 import queue
 import selectors
 import threading
-from collections.abc import Callable, Coroutine
+import time
+from collections.abc import Callable, Coroutine, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 from typing import Any, Generic, TypeVar, TypeVarTuple
@@ -22,8 +23,8 @@ _Ts = TypeVarTuple("_Ts")
 
 #: How long the remaining requests of a worker or consumer may take after a stop, once its handlers have returned.
 STOP_SECONDS = 8
-#: How long a reader runs handlers that never wait, before it lets other tasks and greenlets run.
-TURN_SECONDS = 0.01
+# How long a reader runs handlers that never wait, before it lets other tasks and greenlets run.
+_TURN_SECONDS = 0.01
 # A `threading.Event` has no callbacks, so a stop is noticed by polling.
 _STOP_CHECK_SECONDS = 0.1
 
@@ -152,6 +153,16 @@ def call_soon_if_open(loop: asyncio.AbstractEventLoop, call: Callable[[], object
     """Schedules a call on an event loop of the application, unless that has been closed. Thread-safe."""
     with suppress(RuntimeError):
         loop.call_soon_threadsafe(call)
+
+
+def in_turns(items: Iterable[_R]) -> Iterator[_R | None]:
+    """Yields the items, and None whenever the caller has spent a turn on them, and must let other tasks and greenlets run."""
+    ends_at = time.monotonic() + _TURN_SECONDS
+    for item in items:
+        yield item
+        if time.monotonic() > ends_at:
+            yield None
+            ends_at = time.monotonic() + _TURN_SECONDS
 
 
 async def until_stopped(coroutine: Coroutine[Any, Any, _R], is_stopped: Callable[[], bool], grace: float = 0) -> _R | None:

@@ -60,8 +60,7 @@ class Producer:
         """Buffers an event, blocking while the buffer is full, except in a callback. See `Ottla.publish` for the arguments and errors."""
         options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
         future: Future[Receipt] = SendFuture()
-        event = buffered_event(value, key, id, options, weakref.ref(future))
-        self._add([event], event.size_bytes)
+        self._add([buffered_event(value, key, id, options, weakref.ref(future))])
         return future
 
     def send_many(
@@ -95,7 +94,7 @@ class Producer:
         options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
         future: Future[list[Receipt]] = SendFuture()
         if events := buffered_events(values, keys, ids, options, self._limits, future):
-            self._add(events, sum(event.size_bytes for event in events))
+            self._add(events)
         return future
 
     def flush(self) -> None:
@@ -112,9 +111,9 @@ class Producer:
         """Like `flush`, but after `timeout` seconds, the events that remain fail with `no_response`. The producer stays usable."""
         run_blocking(self._buffer_to_wait_for().close(timeout))
 
-    def _add(self, events: list[BufferedEvent], size_bytes: int) -> None:
+    def _add(self, events: list[BufferedEvent]) -> None:
         buffer = self._buffer.get()
-        if not buffer.add(events, size_bytes) and not buffer.is_in_callback():
+        if not buffer.add(events) and not buffer.is_in_callback():
             try:
                 run_blocking(buffer.wait_for_space(events[-1]))
             except BaseException:
@@ -175,8 +174,7 @@ class AsyncProducer:
         """Buffers an event, waiting while the buffer is full. Returns a future for its receipt. See `Ottla.publish` for the arguments."""
         options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
         future: asyncio.Future[Receipt] = asyncio.get_running_loop().create_future()
-        event = buffered_event(value, key, id, options, future)
-        await self._add([event], event.size_bytes)
+        await self._add([buffered_event(value, key, id, options, future)])
         return future
 
     async def send_many(
@@ -196,7 +194,7 @@ class AsyncProducer:
         options = option_fields(self._transport.trace_context(), headers, partition, delay, due_at, schema_id, key_schema_id)
         future: asyncio.Future[list[Receipt]] = asyncio.get_running_loop().create_future()
         if events := buffered_events(values, keys, ids, options, self._limits, future):
-            await self._add(events, sum(event.size_bytes for event in events))
+            await self._add(events)
         return future
 
     async def flush(self) -> None:
@@ -207,11 +205,11 @@ class AsyncProducer:
         """See `Producer.close`."""
         await run_async(self._buffer.get().close(timeout))
 
-    async def _add(self, events: list[BufferedEvent], size_bytes: int) -> None:
+    async def _add(self, events: list[BufferedEvent]) -> None:
         buffer = self._buffer.get()
         self._events_since_yield += len(events)
         try:
-            if not buffer.add(events, size_bytes):
+            if not buffer.add(events):
                 await run_async(buffer.wait_for_space(events[-1]))
             elif self._events_since_yield >= _EVENTS_PER_YIELD:
                 # A loop of sends must let the event loop complete their futures, or those would use ever more memory.
