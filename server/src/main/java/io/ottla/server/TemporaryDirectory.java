@@ -2,6 +2,7 @@ package io.ottla.server;
 
 import io.ottla.platform.disk.OwnerOnlyPermissions;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.gzip.LibdeflateFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -15,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory into which zstd, snappy, lz4 and SQLite extract their native libraries. This is
- * normally {@code java.io.tmpdir}. If that is full, missing or mounted {@code noexec}, a fallback
- * directory inside a data directory is used. Immutable.
+ * The directory into which zstd, snappy, lz4, libdeflate and SQLite extract their native libraries.
+ * This is normally {@code java.io.tmpdir}. If that is full, missing or mounted {@code noexec}, a
+ * fallback directory inside a data directory is used. Immutable.
  *
  * <pre>{@code
  * <data-dir>/.native/process-*    one per process; stale ones are deleted at the next startup
@@ -65,6 +66,7 @@ final class TemporaryDirectory {
       for (String property : LIBRARY_PROPERTIES) {
         System.setProperty(property, System.getProperty(property, fallback.toString()));
       }
+      LibdeflateFile.extractTo(fallback);
     });
     return chosen;
   }

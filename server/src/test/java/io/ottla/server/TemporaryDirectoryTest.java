@@ -1,8 +1,12 @@
 package io.ottla.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.gzip.GzipMembers;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -59,6 +63,34 @@ class TemporaryDirectoryTest {
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(created)))
           .as(created.toString())
           .isEqualTo("rwx------");
+    }
+  }
+
+  @Test
+  void libdeflateLoadsFromTheFallback() throws IOException {
+    Process process =
+        new ProcessBuilder(
+                ProcessHandle.current().info().command().orElseThrow(),
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.io.tmpdir=" + directory.resolve("missing"),
+                "-cp",
+                System.getProperty("java.class.path"),
+                GzipProbe.class.getName(),
+                directory.resolve("data").toString())
+            .redirectErrorStream(true)
+            .start();
+
+    assertThat(new String(process.getInputStream().readAllBytes(), UTF_8))
+        .contains("libdeflate=true");
+  }
+
+  static final class GzipProbe {
+    static void main(String[] arguments) {
+      TemporaryDirectory.choose(List.of(Path.of(arguments[0])));
+      var member = new ByteArrayOutputStream();
+      GzipMembers.compress(new byte[1], 0, 1, member);
+      var content = GzipMembers.tryDecompress(ByteBuffer.wrap(member.toByteArray()), 1);
+      IO.println("libdeflate=" + content.isPresent());
     }
   }
 

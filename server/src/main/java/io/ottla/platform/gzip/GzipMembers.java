@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * Converts between arrays and single gzip members (RFC 1952), at the fastest level. Thread-safe.
  *
  * <p>libdeflate compresses twice as fast as the JDK's zlib, and decompresses three times as fast.
- * It cannot be loaded if the JVM's temporary directory is full or {@code noexec}. Stored batches
- * must then remain readable, so zlib takes over.
+ * It cannot be loaded if every temporary directory is full or {@code noexec}. Stored batches must
+ * then remain readable, so zlib takes over.
  */
 public final class GzipMembers {
   private static final boolean HAS_LIBDEFLATE = loadLibdeflate();
