@@ -27,6 +27,7 @@ import io.ottla.storage.segment.LeaderEpochCache;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
 
@@ -41,8 +43,17 @@ import java.util.UUID;
  * Reads a poll's partitions from their leaders, each from its current position, until the response
  * is full. A partition that has no leader or does not exist yet is retried by the next {@link
  * #fetch}. Not thread-safe.
+ *
+ * <p>The partitions that have events share a response, so that a backlog does not delay the others.
+ * Each first gets an equal share of the limits, and those that have more then fill the rest.
  */
 final class PollFetcher {
+  /** Bounds the batches that a response reads only in part, and so the cost of sharing it. */
+  private static final int MAX_SHARES = 4;
+
+  /** Partitions with fewer unread events are read before those that have a backlog. */
+  private static final long BACKLOG_EVENTS = 500;
+
   private final ServingCluster cluster;
   private final BatchReader batchReader;
   private final Map<TopicPartition, Long> startOffsets;
@@ -53,13 +64,14 @@ final class PollFetcher {
 
   private final Set<TopicPartition> updatedPartitions = new HashSet<>();
 
+  private final ReadLimits limits;
   private final RecordCollector collector;
   private final FilteredScan scan;
 
   /** The topics that were read, which may be deleted before the response is written. */
   private final Map<UUID, Topic> topics = new HashMap<>();
 
-  private final Map<TopicPartition, List<RecordRun>> runs = new LinkedHashMap<>();
+  private final SequencedMap<TopicPartition, List<RecordRun>> runs = new LinkedHashMap<>();
   private final Map<TopicPartition, RemovedOffsets> skipped = new LinkedHashMap<>();
   private Optional<ServiceError> readError = Optional.empty();
 
@@ -90,6 +102,7 @@ final class PollFetcher {
     this.unvalidatedEpochs = new HashMap<>(leaderEpochs);
     this.unvalidatedEpochs.values().removeIf(epoch -> epoch == LogBounds.UNKNOWN_EPOCH);
     this.batchReader = batchReader;
+    this.limits = limits;
     this.collector = new RecordCollector(cluster, limits, scan);
     List<TopicPartition> order = new ArrayList<>(positions.keySet());
     Collections.sort(order);
@@ -150,13 +163,64 @@ final class PollFetcher {
   /** Makes one pass over all partitions, and returns whether there is a result to deliver. */
   boolean fetch() {
     beginPass();
-    for (TopicPartition partition : positions.keySet()) {
-      while (!collector.isFull() && readNextBatches(partition)) {
-        // Keep reading until the partition is exhausted.
+    for (TopicPartition partition : readShares()) {
+      readUntilFull(partition);
+      if (runs.containsKey(partition)) {
+        // A client handles a response in order, so a backlog goes last.
+        runs.putLast(partition, runs.get(partition));
       }
     }
     endPass();
     return hasResult();
+  }
+
+  /** Reads each partition up to its share, and returns those that may have more events. */
+  private List<TopicPartition> readShares() {
+    Map<TopicPartition, Long> unread = countUnread();
+    int shares = Math.clamp(unread.values().stream().filter(n -> n > 0).count(), 1, MAX_SHARES);
+    List<TopicPartition> unfinished = new ArrayList<>();
+    for (TopicPartition partition : readOrder(unread)) {
+      if (collector.isFull()) {
+        break;
+      }
+      collector.beginShare(
+          Math.ceilDiv(limits.maxEvents(), shares), Math.ceilDiv(limits.maxBytes(), shares));
+      readUntilFull(partition);
+      if (collector.isFull()) {
+        unfinished.add(partition);
+      }
+      collector.endShare();
+    }
+    return unfinished;
+  }
+
+  /** Returns the number of offsets after each position, for the partitions that have a leader. */
+  private Map<TopicPartition, Long> countUnread() {
+    Map<TopicPartition, Long> unread = new LinkedHashMap<>();
+    positions.forEach((partition, position) ->
+        leader(partition)
+            .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()))
+            .ifPresent(offsets -> unread.put(partition, offsets.lastStableOffset() - position)));
+    return unread;
+  }
+
+  /**
+   * Returns the partitions with the fewest events first, and those with a backlog in rotation. The
+   * rotation also chooses the very first, because only its first event may exceed the size limit.
+   */
+  private static List<TopicPartition> readOrder(Map<TopicPartition, Long> unread) {
+    List<TopicPartition> order = new ArrayList<>(unread.keySet());
+    TopicPartition first = order.stream().filter(p -> unread.get(p) > 0).findFirst().orElse(null);
+    order.sort(
+        Comparator.comparing((TopicPartition partition) -> !partition.equals(first))
+            .thenComparingLong(partition -> Math.min(unread.get(partition), BACKLOG_EVENTS)));
+    return order;
+  }
+
+  private void readUntilFull(TopicPartition partition) {
+    while (!collector.isFull() && readNextBatches(partition)) {
+      // Keep reading until the partition is exhausted.
+    }
   }
 
   /** Must precede a pass over the partitions. */

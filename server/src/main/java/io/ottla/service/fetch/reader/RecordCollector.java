@@ -71,6 +71,11 @@ public final class RecordCollector {
   private long collectedHeapBytes;
   private long remainingBytes;
 
+  /** The parts of the remaining limits that are not in the current share. */
+  private int withheldEvents;
+
+  private long withheldBytes;
+
   /** Memory that has been reserved but not yet assigned to a record. */
   private long unusedReservedBytes;
 
@@ -123,12 +128,31 @@ public final class RecordCollector {
     return endOffset;
   }
 
+  /**
+   * Makes the collector count as full, until {@link #endShare}, once it has reached this many more
+   * events or bytes. The last record may exceed the bytes.
+   */
+  public void beginShare(int events, long bytes) {
+    withheldEvents = Math.max(0, remainingEvents - events);
+    withheldBytes = Math.max(0, remainingBytes - bytes);
+  }
+
+  /** Makes the rest of the response's limits available again. */
+  public void endShare() {
+    withheldEvents = 0;
+    withheldBytes = 0;
+  }
+
+  private boolean isLimitReached() {
+    return !empty && (remainingEvents <= withheldEvents || remainingBytes <= withheldBytes);
+  }
+
   /** Returns whether no more records can be added. */
   public boolean isFull() {
     return error.isPresent()
         || reachedEnd
         || (scan != null && scan.isLimitReached())
-        || (!empty && (remainingEvents <= 0 || remainingBytes <= 0));
+        || isLimitReached();
   }
 
   /**
@@ -228,7 +252,7 @@ public final class RecordCollector {
     if (scan != null) { // Filtered reads have permits instead.
       return reader.read(topicId, partition, offset, SCAN_READ_BYTES);
     }
-    int maxBytes = Math.clamp(remainingBytes, 1, RecordBatch.MAX_BYTES);
+    int maxBytes = Math.clamp(remainingBytes - withheldBytes, 1, RecordBatch.MAX_BYTES);
     while (true) {
       try {
         return reader.read(topicId, partition, offset, maxBytes, this::allocate);
@@ -401,14 +425,16 @@ public final class RecordCollector {
       reachedEnd = true;
       return false;
     }
+    if (isLimitReached()) {
+      return false;
+    }
     long contentBytes = sizeBytes(record);
     int headerCount = record.headers().size();
     long sizeBytes =
         RECORD_OVERHEAD_BYTES
             + contentBytes
             + (long) DecodedSize.HEADER_OVERHEAD_BYTES * headerCount;
-    if (!empty && (remainingEvents < 1 || remainingBytes < sizeBytes)) {
-      remainingEvents = Math.min(remainingEvents, 0);
+    if (!empty && remainingBytes < sizeBytes) {
       remainingBytes = 0;
       return false;
     }
