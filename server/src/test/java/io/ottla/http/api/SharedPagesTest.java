@@ -69,6 +69,19 @@ class SharedPagesTest {
   }
 
   @Test
+  void partitionsThatAreFarBehindShareAPageOnlyIfAnotherHasEvents() {
+    createTopic("far", 3);
+    publish("far", 0, 5000, 1);
+    publish("far", 1, 5000, 1);
+    String path = "/events?topic=far&partition=all&max_events=100";
+    assertThat(partitionsOf(api.get(path).ok(200)).stream().distinct()).hasSize(1);
+
+    publish("far", 2, 1, 1);
+
+    assertThat(partitionsOf(api.get(path).ok(200))).hasSize(100).startsWith(2);
+  }
+
+  @Test
   void pagesAreFullAndReturnEachEventOnceInOrder() {
     String path = "/events?topic=t&partition=all&max_events=250";
     int[] nextOffsets = new int[8];

@@ -26,6 +26,7 @@ import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.LeaderEpochCache;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -45,14 +46,15 @@ import java.util.UUID;
  * #fetch}. Not thread-safe.
  *
  * <p>The partitions that have events share a response, so that a backlog does not delay the others.
- * Each first gets an equal share of the limits, and those that have more then fill the rest.
+ * Each first gets an equal share of the limits, and those that have more then fill the rest. In a
+ * plain catch-up, where all of them are far behind, they take turns in filling whole responses.
  */
 final class PollFetcher {
-  /** Bounds the batches that a response reads only in part, and so the cost of sharing it. */
+  /** A share usually ends within a batch, which may have to be decoded again for the next one. */
   private static final int MAX_SHARES = 4;
 
-  /** Partitions with fewer unread events are read before those that have a backlog. */
-  private static final long BACKLOG_EVENTS = 500;
+  /** Partitions with fewer unread events are read before the others. */
+  private static final long FEW_EVENTS = 500;
 
   private final ServingCluster cluster;
   private final BatchReader batchReader;
@@ -177,7 +179,7 @@ final class PollFetcher {
   /** Reads each partition up to its share, and returns those that may have more events. */
   private List<TopicPartition> readShares() {
     Map<TopicPartition, Long> unread = countUnread();
-    int shares = Math.clamp(unread.values().stream().filter(n -> n > 0).count(), 1, MAX_SHARES);
+    int shares = countShares(unread.values());
     List<TopicPartition> unfinished = new ArrayList<>();
     for (TopicPartition partition : readOrder(unread)) {
       if (collector.isFull()) {
@@ -194,6 +196,13 @@ final class PollFetcher {
     return unfinished;
   }
 
+  /** The partitions that are far behind count as one, because their batches are not cached. */
+  private static int countShares(Collection<Long> unread) {
+    long near = unread.stream().filter(n -> n > 0 && n <= BatchReader.MAX_TAIL_DISTANCE).count();
+    boolean isAnyFar = unread.stream().anyMatch(n -> n > BatchReader.MAX_TAIL_DISTANCE);
+    return Math.clamp(near + (isAnyFar ? 1 : 0), 1, MAX_SHARES);
+  }
+
   /** Returns the number of offsets after each position, for the partitions that have a leader. */
   private Map<TopicPartition, Long> countUnread() {
     Map<TopicPartition, Long> unread = new LinkedHashMap<>();
@@ -205,7 +214,7 @@ final class PollFetcher {
   }
 
   /**
-   * Returns the partitions with the fewest events first, and those with a backlog in rotation. The
+   * Returns the partitions with the fewest events first, and those with many in rotation. The
    * rotation also chooses the very first, because only its first event may exceed the size limit.
    */
   private static List<TopicPartition> readOrder(Map<TopicPartition, Long> unread) {
@@ -213,7 +222,7 @@ final class PollFetcher {
     TopicPartition first = order.stream().filter(p -> unread.get(p) > 0).findFirst().orElse(null);
     order.sort(
         Comparator.comparing((TopicPartition partition) -> !partition.equals(first))
-            .thenComparingLong(partition -> Math.min(unread.get(partition), BACKLOG_EVENTS)));
+            .thenComparingLong(partition -> Math.min(unread.get(partition), FEW_EVENTS)));
     return order;
   }
 

@@ -46,7 +46,7 @@ public final class BatchReader {
    * Maximum distance from the end of a partition, in offsets, at which a read populates the tail
    * cache.
    */
-  private static final long MAX_TAIL_DISTANCE = 4_096;
+  public static final long MAX_TAIL_DISTANCE = 4_096;
 
   private static final long TAIL_CACHE_BYTES = CacheBudget.TAIL_BATCHES.bytes();
   private static final long PARTIAL_BATCHES_BYTES = Runtime.getRuntime().maxMemory() / 8;
