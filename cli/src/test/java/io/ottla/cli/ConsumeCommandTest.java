@@ -18,6 +18,9 @@ class ConsumeCommandTest {
   private static final String POLL_QUERY =
       "GET /events?cluster=c1&topic=liked&max_events=100000&max_bytes=1048576&wait_ms=1000";
 
+  /** A member that is to stop at the end offsets does not wait after a page with events. */
+  private static final String AFTER_EVENTS_QUERY = POLL_QUERY.replace("wait_ms=1000", "wait_ms=0");
+
   private static final String TOPIC_WITH_LEADERS =
       Shell.TOPIC.replace("\"leader\":null", "\"leader\":2");
 
@@ -443,7 +446,7 @@ class ConsumeCommandTest {
   void memberCommitsPrintedEventsBeforeNextPollAndLeavesGroup() {
     stubGroupPosition(7);
     stubPoll(POLL_QUERY + "&group=g&from=latest&auto_commit=false", "c1", eventJson(0, 0, 1, "1"));
-    stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
+    stubPoll(AFTER_EVENTS_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
     shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     shell.server.stub("DELETE /consumer/9", 204, "");
 
@@ -455,7 +458,7 @@ class ConsumeCommandTest {
             "GET /topic/liked",
             POLL_QUERY + "&group=g&from=latest&auto_commit=false",
             "POST /offset",
-            POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false",
+            AFTER_EVENTS_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false",
             "GET /group/g?cluster=c1",
             "DELETE /consumer/9");
     assertThat(shell.server.received().get(2).body())
@@ -488,7 +491,7 @@ class ConsumeCommandTest {
         "c1",
         eventJson(0, 0, 1, "1"),
         eventJson(1, 5, 1, "2"));
-    stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
+    stubPoll(AFTER_EVENTS_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
     stubGroupPosition(7);
     String error = "{\"code\":\"not_assigned\",\"retriable\":false,\"detail\":\"not yours\"}";
     shell.server.stub("POST /offset", 409, error);
@@ -510,9 +513,11 @@ class ConsumeCommandTest {
         "c1",
         eventJson(0, 2, 1, "\"late\""));
     stubPoll(
-        POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", eventJson(1, 6, 1, "6"));
+        AFTER_EVENTS_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false",
+        "c2",
+        eventJson(1, 6, 1, "6"));
     stubPoll(
-        POLL_QUERY + "&consumer_id=9&cursor=c2&auto_commit=false",
+        AFTER_EVENTS_QUERY + "&consumer_id=9&cursor=c2&auto_commit=false",
         "c3",
         eventJson(0, 3, 1, "\"late\""));
     stubGroupPosition(6);
@@ -529,7 +534,7 @@ class ConsumeCommandTest {
     stubPoll(POLL_QUERY + "&group=g&from=earliest&auto_commit=false", "c1");
     stubPoll(
         POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", eventJson(1, 6, 1, "6"));
-    stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c2&auto_commit=false", "c3");
+    stubPoll(AFTER_EVENTS_QUERY + "&consumer_id=9&cursor=c2&auto_commit=false", "c3");
     stubGroupPosition(6);
     stubGroupPosition(7);
     shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");

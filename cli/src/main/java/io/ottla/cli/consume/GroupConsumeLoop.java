@@ -132,10 +132,13 @@ final class GroupConsumeLoop {
       throws InterruptedException {
     GroupPage ahead = readAhead.await(pageAhead);
     pageAhead = null;
+    // The last page may have reached the end offsets, which only an empty page reveals.
+    boolean mayBeAtEnd = !follows && !lastPage().records().isEmpty();
+    ReadRequest next = mayBeAtEnd ? request.withMaxWait(Duration.ZERO) : request;
     GroupPage page =
         ahead != null && session.continuesWith(ahead)
             ? ahead
-            : poll(() -> reader.poll(request, lastPage().consumerId(), cursor));
+            : poll(() -> reader.poll(next, lastPage().consumerId(), cursor));
     lastPage = page;
     boolean isEmpty = page.records().isEmpty();
     emptyPolls = isEmpty && !page.scanLimitReached() ? emptyPolls + 1 : 0;
