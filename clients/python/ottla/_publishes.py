@@ -3,7 +3,7 @@
 import asyncio
 import contextvars
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
 
 from ._events import Receipt, event_fields
@@ -78,13 +78,25 @@ class _Combiner:
         self._timer: asyncio.Handle | None = None
         self._in_flight_count = 0
 
+    async def send_first(self, event: AwaitedEvent) -> Receipt:
+        """Sends the call for which the combiner was created. It shares no request, so it needs no further task."""
+        self._in_flight_count += 1
+        try:
+            await self._deliver([event], lambda: None)
+        finally:
+            self._on_request_end()
+        if isinstance(event.result, Exception):
+            raise event.result
+        assert isinstance(event.result, Receipt)
+        return event.result
+
     def add(self, event: AwaitedEvent) -> _Batch:
         if self._open.size_bytes + event.size_bytes > _BATCH_BYTES:
             self._start_batch()
         batch = self._open
         batch.events.append(event)
         batch.size_bytes += event.size_bytes
-        if not self._in_flight_count or batch.size_bytes >= _BATCH_BYTES:
+        if batch.size_bytes >= _BATCH_BYTES:
             self._start_batch()
         elif not self._timer:
             self._timer = io_loop().call_later(_LINGER_SECONDS, self._start_batch)
@@ -102,15 +114,21 @@ class _Combiner:
             batch.task.add_done_callback(partial(self._on_sent, batch))
 
     async def _send(self, batch: _Batch) -> None:
-        transport, topic, *_ = self._destination
-        sender = Sender(transport, topic, is_buffered=False, mixes_callers=len(batch.events) > 1)
-        # The deadlines of the later calls end within the linger time of the first.
-        await sender.deliver(batch.events, batch.events[0].deadline, batch.report)
+        await self._deliver(batch.events, batch.report)
         batch.report()
+
+    async def _deliver(self, events: list[AwaitedEvent], on_retry: Callable[[], object]) -> None:
+        transport, topic, *_ = self._destination
+        sender = Sender(transport, topic, is_buffered=False, mixes_callers=len(events) > 1)
+        # The deadlines of the later calls end within the linger time of the first.
+        await sender.deliver(events, events[0].deadline, on_retry)
 
     def _on_sent(self, batch: _Batch, task: asyncio.Task[None]) -> None:
         if not task.cancelled() and task.exception():
             batch.report(task.exception())
+        self._on_request_end()
+
+    def _on_request_end(self) -> None:
         self._in_flight_count -= 1
         if not self._in_flight_count:
             self._start_batch()
@@ -124,11 +142,12 @@ _COMBINERS: ProcessLocal[dict[_Destination, _Combiner]] = ProcessLocal(dict)
 async def publish(transport: Transport, topic: str, event: AwaitedEvent) -> Receipt:
     """See `Ottla.publish`. Runs on the I/O loop."""
     event.deadline = time.monotonic() + transport.timeout
-    event.future = asyncio.get_running_loop().create_future()
     destination = transport, topic, event.has_id, event.is_delayed
     combiners = _COMBINERS.get()
     if destination not in combiners:
         combiners[destination] = _Combiner(destination)
+        return await combiners[destination].send_first(event)
+    event.future = asyncio.get_running_loop().create_future()
     batch = combiners[destination].add(event)
     try:
         return await event.future
