@@ -189,22 +189,18 @@ def _create(kind: type[_T], fields: dict[str, object]) -> _T:
     return instance
 
 
-def parse_event(fields: Any) -> Event:
-    return _create(Event, _attributes_of(fields))
-
-
 def parse_event_as(kind: type[_E], fields: Any, **added: object) -> _E:
     """Like `parse_event`, for a subclass. Takes all fields that the subclass adds."""
-    return _create(kind, _attributes_of(fields) | added)
+    return _create(kind, vars(parse_event(fields)) | added)
 
 
-def _attributes_of(fields: Any) -> dict[str, object]:
+def parse_event(fields: Any) -> Event:
     get = fields.get
     if "header_list" in fields:
         headers = {header["name"]: _decode("value", header) for header in fields["header_list"]}
     else:
         headers = get("headers") or {}
-    return {
+    attributes = {
         "topic": fields["topic"],
         "partition": fields["partition"],
         "offset": fields["offset"],
@@ -220,6 +216,7 @@ def _attributes_of(fields: Any) -> dict[str, object]:
         "decode_error": get("decode_error"),
         "cursor": get("cursor"),
     }
+    return _create(Event, attributes)
 
 
 def create_receipt(cluster: str, topic: str, result: Any) -> Receipt:

@@ -8,11 +8,15 @@ from typing import Any
 
 from ._json import parse_json, parse_json_at
 
-#: The field with the text of an event that has a JSON value. The text may lack `_EVENT_START` and the closing brace.
+#: The field of an event with a JSON value that has its text, followed by the names of its members. If the response has the server's
+#: separators, the text begins after `_EVENT_START`, and lacks the closing brace.
 SOURCE = "_source"
 
 _EVENT_START = '{"topic":'
-_VALUE_START = ',"value":'
+_HEADERS_START = ',"headers":{'
+# The members that follow an event's timestamp, without and with a schema.
+_PLAIN_MEMBERS = "key", "value", "headers"
+_DECODED_MEMBERS = "key", "value", "schema_id", "headers"
 
 
 def parse_events(text: str) -> Any:
@@ -22,22 +26,26 @@ def parse_events(text: str) -> Any:
     if not isinstance(events, list) or {*map(type, events)} - {dict}:
         raise ValueError("The events are not a list of objects.")
     if events:
-        for event, source in zip(events, _split_events(text, len(events)), strict=True):
+        for event, event_text in zip(events, _split_events(text, len(events)), strict=True):
             if event.get("value") is not None:
-                event[SOURCE] = source
+                event[SOURCE] = event_text, *event
     return response
 
 
-def find_raw_value(source: str) -> str:
-    """Returns the text of the value in an event's `SOURCE`."""
-    start = source.find(_VALUE_START)
-    # A string has no bare quotes, so the match is the event's own member unless it is in an object, such as a key with a schema.
-    if start >= 0 and source.find("{", 1, start) < 0:
-        start = _skip_space(source, start + len(_VALUE_START))
+def find_raw_value(source: tuple[str, ...]) -> str:
+    """Returns the text of the value in an event's `SOURCE`. A key or header without a schema has no bare quotes, so it matches no name."""
+    text = source[0]
+    if source[5:8] == _PLAIN_MEMBERS:
+        end = text.rfind(_HEADERS_START)
+    elif source[5:9] == _DECODED_MEMBERS:
+        end = text.rfind(',"schema_id":', 0, text.rfind(_HEADERS_START))
     else:
-        source = source if source.startswith("{") else _EVENT_START + source
-        start = _find_member(source, "value")
-    return source[start : parse_json_at(source, start)[1]]
+        end = -1
+    if end >= 0 and text.startswith('"'):
+        return text[text.index(',"value":') + len(',"value":') : end].strip()
+    text = text if text.startswith("{") else _EVENT_START + text
+    start = _find_member(text, "value")
+    return text[start : parse_json_at(text, start)[1]]
 
 
 def _split_events(text: str, count: int) -> list[str]:
@@ -47,7 +55,8 @@ def _split_events(text: str, count: int) -> list[str]:
     if not text.startswith(_EVENT_START, start) or len(pieces) != count:
         return _cut_objects(text, start, count)
     # The last piece includes the rest of the response.
-    pieces[-1:] = _cut_objects(text, len(text) - len(pieces[-1]) - len(_EVENT_START), 1)
+    end = parse_json_at(text, len(text) - len(pieces[-1]) - len(_EVENT_START))[1]
+    pieces[-1] = text[-len(pieces[-1]) : end - 1]
     return pieces
 
 
@@ -66,13 +75,9 @@ def _find_member(text: str, name: str) -> int:
     position = 0
     while True:
         found, position = parse_json_at(text, text.index('"', position))
-        position = _skip_space(text, text.index(":", position) + 1)
+        position = text.index(":", position) + 1
+        while text[position].isspace():
+            position += 1
         if found == name:
             return position
         position = parse_json_at(text, position)[1]
-
-
-def _skip_space(text: str, position: int) -> int:
-    while text[position].isspace():
-        position += 1
-    return position
