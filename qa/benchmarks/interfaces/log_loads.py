@@ -60,6 +60,7 @@ def read_to_file(bed: Testbed, tool: str, size: str, variant: str | None = None,
     kcat = f"kcat -C -b {bed.kafka} -t {topic} -q -c {count}"
     commands = {
         "cli": f"{bed.cli} consume {topic} > {out}",
+        "cli-group": f"{bed.cli} consume {topic} --group {bed.new_name()} > {out}",
         "kcat": f"{kcat} > {out}",
         "kcat-tuned": f"{kcat} {LARGE_QUEUE} > {out}",
         "ndjson": f"{stream} 'Accept: application/x-ndjson'); head -n {count} <&3 > {out}; kill $!",

@@ -46,13 +46,16 @@ def add_publishing(size: str) -> None:
 
 
 def add_reading(size: str) -> None:
-    for tool in "cli", "ndjson", "sse":
+    for tool in "cli", "cli-group", "ndjson", "sse":
         peers = {peer: load(read_to_file, peer, size) for peer in ("kcat", "kcat-tuned")}
         ROWS[f"read/{tool}/{size}"] = Row(load(read_to_file, tool, size), peers)
     for library, peer in KAFKA_CLIENTS.items():
         peers = {name: load(read, name, "consume", size) for name in ([peer, "confluent-tuned"] if peer == "confluent" else [peer])}
         ROWS[f"read/{library}/{size}"] = Row(load(read, library, "consume", size), peers)
-        if library != "java":
+        if library == "java":
+            for mode in "run", "batches", "manual-commit":
+                ROWS[f"read/java-{mode}/{size}"] = Row(load(read, library, mode, size), {peer: load(read, peer, mode, size)})
+        else:
             ROWS[f"read/{library}-stream/{size}"] = Row(load(read, library, "stream", size), peers)
             ROWS[f"read/{library}-batches/{size}"] = Row(load(read, library, "batches", size), {peer: load(read, peer, "batches", size)})
     peers = {"kafka-java": load(read, "kafka-java", "streams", size, 100)}

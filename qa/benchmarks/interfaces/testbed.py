@@ -148,6 +148,10 @@ class Testbed:
 
     @functools.cached_property
     def _class_path(self) -> str:
-        jars = ":".join(str(jar) for name in JARS for jar in self.checkout.glob(f"cli/target/lib/{name}*"))
-        shell(f"javac -cp {jars} -d {self.directory} {CLIENTS}/Load.java")
-        return f"{self.directory}:{jars}"
+        """Compiles against the current library, so that with an older one only the loads fail that it has no methods for."""
+        shell(f"javac -cp {jars_of(Path.cwd())} -d {self.directory} {CLIENTS}/Load.java")
+        return f"{self.directory}:{jars_of(self.checkout)}"
+
+
+def jars_of(checkout: Path) -> str:
+    return ":".join(str(jar) for name in JARS for jar in checkout.glob(f"cli/target/lib/{name}*"))

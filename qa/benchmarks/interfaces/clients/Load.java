@@ -1,4 +1,5 @@
 import io.ottla.client.consumer.ConsumerConfig;
+import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.OttlaConsumer;
 import io.ottla.client.consumer.OttlaWorker;
 import io.ottla.client.producer.OttlaProducer;
@@ -39,7 +40,8 @@ void main(String[] arguments) throws Exception {
     }
     switch (mode) {
       case "work" -> OttlaWorker.of(url, topic).concurrency(concurrency).run(_ -> count.increment());
-      case "consume", "print", "streams" -> onThreads(isOttla ? this::consume : this::consumeKafka);
+      case "consume", "run", "batches", "manual-commit", "print", "streams" ->
+          onThreads(isOttla ? this::consume : this::consumeKafka);
       default -> (isOttla ? (Task) this::produce : (Task) this::produceKafka).run();
     }
   }
@@ -59,6 +61,14 @@ int use(String value) {
     IO.println(value);
   }
   return value.isEmpty() ? 0 : 1;
+}
+
+int use(List<ConsumerRecord> records) {
+  int used = 0;
+  for (var record : records) {
+    used += use(record.valueText());
+  }
+  return used;
 }
 
 void onThreads(Task task) throws Exception {
@@ -86,18 +96,46 @@ void repeat(Task step) throws Exception {
 /** Reads the backlog again and again, each time in a new group. */
 void consume() {
   while (true) {
-    var config = ConsumerConfig.builder(url).group(UUID.randomUUID().toString()).build();
-    try (var consumer = new OttlaConsumer(config)) {
+    var config = ConsumerConfig.builder(url).group(UUID.randomUUID().toString());
+    try (var consumer = new OttlaConsumer(config.autoCommit(!isManualCommit()).build())) {
       consumer.subscribe(topic);
-      for (long read = 0; read < total; ) {
-        int polled = 0;
-        for (var record : consumer.poll(POLL_TIMEOUT)) {
-          polled += use(record.valueText());
-        }
-        count.add(polled);
-        read += polled;
+      if (mode.equals("run") || mode.equals("batches")) {
+        runHandler(consumer);
+      } else {
+        poll(consumer);
       }
     }
+  }
+}
+
+boolean isManualCommit() {
+  return mode.equals("manual-commit");
+}
+
+void poll(OttlaConsumer consumer) {
+  for (long read = 0; read < total; ) {
+    int polled = use(consumer.poll(POLL_TIMEOUT));
+    if (isManualCommit()) {
+      consumer.commitSync();
+    }
+    count.add(polled);
+    read += polled;
+  }
+}
+
+void runHandler(OttlaConsumer consumer) {
+  long end = count.sum() + total;
+  IntConsumer onHandled =
+      events -> {
+        count.add(events);
+        if (count.sum() >= end) {
+          consumer.wakeup();
+        }
+      };
+  if (mode.equals("run")) {
+    consumer.run(record -> onHandled.accept(use(record.valueText())));
+  } else {
+    consumer.runBatches(records -> onHandled.accept(use(records)));
   }
 }
 
@@ -126,6 +164,7 @@ void consumeKafka() {
   boolean isStream = mode.equals("streams");
   Map<String, Object> config = kafkaConfig();
   config.put("auto.offset.reset", "earliest");
+  config.put("enable.auto.commit", !isStream && !isManualCommit());
   if (!isStream) {
     config.put("group.id", UUID.randomUUID().toString());
   }
@@ -140,6 +179,9 @@ void consumeKafka() {
       int polled = 0;
       for (var record : consumer.poll(POLL_TIMEOUT)) {
         polled += use(record.value());
+      }
+      if (isManualCommit()) {
+        consumer.commitSync();
       }
       count.add(polled);
       read += polled;
