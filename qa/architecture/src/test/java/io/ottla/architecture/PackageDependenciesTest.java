@@ -104,7 +104,7 @@ class PackageDependenciesTest {
           allow(
               "server",
               "platform.disk platform.memory platform.quantity platform.result platform.yaml",
-              "platform.http platform.stability storage.bucket",
+              "platform.gzip platform.http platform.stability storage.bucket",
               "security storage.record replication content cluster service http kafka"),
           allow("client"),
           allow("junit", "client"),

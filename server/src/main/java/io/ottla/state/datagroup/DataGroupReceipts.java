@@ -233,7 +233,8 @@ public final class DataGroupReceipts implements StateComponent {
   /** Adds a receipt that has passed {@link #checkLimit}, and evicts old receipts. */
   synchronized void add(CommitReceipt receipt, long nowMs, StateLimits limits) throws IOException {
     long number = history.nextNumber(nowMs);
-    if (receipt.lookup().orElse(null) instanceof KeyLookup key) {
+    if (receipt.lookup().isPresent()) {
+      KeyLookup key = receipt.lookup().get();
       idLogs.appendKey(
           new IdRecord(key.hash(), key.hashExtension(), nowMs, receipt.checksum(), nowMs, number));
       return;

@@ -277,7 +277,7 @@ final class IdIndex {
       }
       files.add(result.get());
       files.sort(Comparator.comparingLong(Header::baseOffset));
-      sizeBytes += result.get().sizeBytes();
+      measure();
     } finally {
       lock.unlock();
     }
@@ -286,10 +286,14 @@ final class IdIndex {
   private void remove(List<Header> obsolete) throws IOException {
     for (Header file : obsolete) {
       files.remove(file);
-      sizeBytes -= file.sizeBytes();
+      measure();
       unmap(file);
       directory.delete(file);
     }
+  }
+
+  private void measure() {
+    sizeBytes = files.stream().mapToLong(Header::sizeBytes).sum();
   }
 
   private void unmap(Header header) throws IOException {
@@ -310,7 +314,7 @@ final class IdIndex {
           directory.retainIf(file ->
               file.nextOffset() <= log.endOffset()
                   && file.version().equals(versionAt(file.nextOffset()))));
-      sizeBytes = files.stream().mapToLong(Header::sizeBytes).sum();
+      measure();
       isLoaded = true;
     }
   }

@@ -67,8 +67,8 @@ record BloomFilter(long positionBytes, int blockCount, int salt) {
   }
 
   private static long bit(long hash, int word) {
-    long mixed = Long.rotateLeft(hash, Integer.SIZE) * GOLDEN_RATIO ^ hash * GOLDEN_RATIO;
-    return 1L << (mixed * GOLDEN_RATIO >>> (Long.SIZE - 6 * (word + 1)));
+    long mixed = (Long.rotateLeft(hash, Integer.SIZE) * GOLDEN_RATIO) ^ (hash * GOLDEN_RATIO);
+    return 1L << ((mixed * GOLDEN_RATIO) >>> (Long.SIZE - 6 * (word + 1)));
   }
 
   private static long extend(long checksum, long word) {

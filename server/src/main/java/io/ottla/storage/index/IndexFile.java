@@ -6,7 +6,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -151,7 +150,7 @@ public final class IndexFile implements AutoCloseable {
     @Override
     public int read(ByteBuffer target, long positionBytes) {
       int count = Math.clamp(bytes.byteSize() - positionBytes, 0, target.remaining());
-      MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, positionBytes, target.array(), 0, count);
+      MemorySegment.copy(bytes, positionBytes, MemorySegment.ofBuffer(target), 0, count);
       return count;
     }
 
@@ -174,6 +173,7 @@ public final class IndexFile implements AutoCloseable {
   }
 
   /** Like {@link #open}, but maps the file into memory, and keeps no file descriptor. */
+  @SuppressWarnings("MustBeClosedChecker") // The result owns the arena.
   static IndexFile map(Disk disk, Path path) throws IOException {
     try (DiskFile file = disk.open(path, Disk.OpenMode.READ)) {
       Arena arena = Arena.ofShared();
