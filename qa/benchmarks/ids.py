@@ -98,7 +98,8 @@ def server(data: Path, memory: str | None) -> Iterator[tuple[int, int]]:
     log = data.with_name("log")
     options = ["--memory", memory] if memory else []
     with log.open("w") as output:
-        process = subprocess.Popen([str(ROOT / "ottla"), "serve", "--port", "0", "--data-dir", str(data), *options], stdout=output, stderr=output)
+        command = [str(ROOT / "ottla"), "serve", "--port", "0", "--data-dir", str(data), *options]
+        process = subprocess.Popen(command, stdout=output, stderr=output)
     try:
         while not (ready := re.search(r"Ottla is ready at \S+:(\d+)", log.read_text())):
             if process.poll() is not None:
@@ -115,11 +116,11 @@ def compare(port: int, numbers: Iterator[int]) -> None:
     rates: dict[str, list[float]] = {"ids": [], "plain": []}
     singles: dict[str, list[float]] = {"ids": [], "plain": []}
     for _ in range(ROUNDS):
-        for topic in rates:
-            rates[topic].append(load(port, topic, batch_template(BATCH_EVENTS, topic == "ids"), numbers, 3, 0))
+        for topic, values in rates.items():
+            values.append(load(port, topic, batch_template(BATCH_EVENTS, topic == "ids"), numbers, 3, 0))
     for _ in range(ROUNDS):
-        for topic in singles:
-            singles[topic].append(single_seconds(port, topic, batch_template(1, topic == "ids"), numbers))
+        for topic, values in singles.items():
+            values.append(single_seconds(port, topic, batch_template(1, topic == "ids"), numbers))
     with_ids, without = (statistics.median(values) for values in rates.values())
     print(f"batches: {with_ids:,.0f} events/s with ids, {without:,.0f} without: {with_ids / without:.2f}")
     with_ids, without = (statistics.median(values) for values in singles.values())

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Test;
  */
 class IdModelTest {
   private static final int STEPS = TestScale.of(500, 3_000);
-  private static final long STEP_SECONDS = 31 * 86_400 / STEPS;
+  private static final long STEP_SECONDS = 31 * 86_400L / STEPS;
   private static final int CHILD = 4;
 
   /** An id whose job is cancelled and published again all the time. */
