@@ -2,6 +2,7 @@ package io.ottla.state.datagroup;
 
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdHash;
+import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
 import io.ottla.state.producer.IdWindow.JobLoss;
 import io.ottla.storage.ids.IdLog;
@@ -107,7 +108,7 @@ public final class StoredIds {
     IdLog.Found found = log.ids().find(hashes, nowMs);
     Map<Long, List<IdRecord>> byHash = new HashMap<>();
     for (IdRecord record : found.records()) {
-      if (!isLoss(record) && record.timeMs() + log.windowMs() >= nowMs) {
+      if (!isLoss(record) && record.timeMs() + windowMs(log, record) >= nowMs) {
         byHash.computeIfAbsent(record.hash(), _ -> new ArrayList<>(1)).add(record);
       }
     }
@@ -125,6 +126,16 @@ public final class StoredIds {
       addLosses(log.ids(), originals, nowMs);
     }
     return new Lookup(originals, found.recordCount());
+  }
+
+  /**
+   * An id of feature level 1 keeps its day. When the level is raised, the id can reach the log
+   * before the partition has the longer window.
+   */
+  private static long windowMs(IdLogs.OpenLog log, IdRecord id) {
+    return id.hashExtension() == IdHash.NO_EXTENSION
+        ? Math.max(log.windowMs(), IdWindow.MAX_AGE_MS)
+        : log.windowMs();
   }
 
   private static IdEntry toEntry(IdRecord id) {

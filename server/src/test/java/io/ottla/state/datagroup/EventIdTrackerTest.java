@@ -134,6 +134,23 @@ class EventIdTrackerTest {
   }
 
   @Test
+  void oldIdIsRecognizedInItsLogBeforeThePartitionHasTheLongerWindow() throws IOException {
+    append(0, 7);
+    nowMs += 100 * MIN_WINDOW_MS;
+
+    apply(new DataCommand.ExpireIds());
+
+    List<Fingerprint> retry = List.of(new Fingerprint(7, 0, nowMs, 42));
+    assertThat(reference.stateMachine.eventIds().logs().isEmpty()).isFalse();
+    assertThat(
+            reference
+                .stateMachine
+                .findEventIds(new PartitionId(TOPIC, 0), retry, nowMs)
+                .duplicates())
+        .containsOnlyKeys(0);
+  }
+
+  @Test
   void retainsIdForOneDayAndThenReleasesMemory() throws IOException {
     append(0, 1);
     nowMs += Duration.ofHours(24).toMillis();
