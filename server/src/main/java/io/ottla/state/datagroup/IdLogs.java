@@ -46,7 +46,9 @@ public final class IdLogs implements StateComponent {
   /** A transaction is checked again if more keys than this commit while it is in flight. */
   private static final int RETAINED_KEYS = 1024;
 
-  private static final String KEYS_NAME = "__idempotency_keys";
+  /** Takes the place of a topic name for the idempotency keys. */
+  public static final String KEYS_NAME = "__idempotency_keys";
+
   private static final UUID KEYS_ID =
       UUID.nameUUIDFromBytes(KEYS_NAME.getBytes(StandardCharsets.UTF_8));
 
@@ -83,7 +85,12 @@ public final class IdLogs implements StateComponent {
     this.disk = disk;
     this.opener = opener;
     this.changes = changes;
-    this.keyOwner = new PartitionId(KEYS_ID, group);
+    this.keyOwner = keyOwner(group);
+  }
+
+  /** Returns the owner of the log with the idempotency keys of a data group. */
+  public static PartitionId keyOwner(int group) {
+    return new PartitionId(KEYS_ID, group);
   }
 
   public boolean isEmpty() {
@@ -127,7 +134,7 @@ public final class IdLogs implements StateComponent {
   }
 
   /** Converts the id of a hidden partition to its owner, and back. */
-  static PartitionId complement(PartitionId id) {
+  public static PartitionId complement(PartitionId id) {
     return new PartitionId(id.topicId(), ~id.partition());
   }
 

@@ -183,7 +183,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   @Override
   public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
       throws IOException {
-    PartitionReplica replica = stateMachine.find(topicId, partition);
+    PartitionReplica replica = stateMachine.log(new PartitionId(topicId, partition)).orElse(null);
     return replica == null ? Optional.empty() : replica.repair().digest(upTo);
   }
 
@@ -235,15 +235,15 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
 
   @Override
   public Optional<Layout> layout(UUID topicId, int partition) {
-    Optional<LogInfo> logInfo = logInfo(topicId, partition);
-    List<SegmentSummary> segments = segments(topicId, partition);
-    return logInfo
-        .filter(_ -> !segments.isEmpty())
-        .map(e ->
-            new Layout(
-                e.directory().toString(),
-                e.offsets().logStartOffset(),
-                e.offsets().logEndOffset(),
-                segments));
+    return stateMachine
+        .log(new PartitionId(topicId, partition))
+        .map(replica -> {
+          LogOffsets offsets = replica.offsets();
+          return new Layout(
+              stateMachine.directories().relativePath(replica.directoryName()).toString(),
+              offsets.logStartOffset(),
+              offsets.logEndOffset(),
+              replica.segments());
+        });
   }
 }

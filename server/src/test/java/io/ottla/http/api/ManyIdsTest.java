@@ -11,7 +11,9 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.storage.ids.IdRecord;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -109,6 +111,11 @@ class ManyIdsTest {
     assertThat(results).noneMatch(result -> result.has("repeated"));
     assertThat(IntStream.range(0, 32).mapToObj(commit)).allMatch(retry -> retry.has("repeated"));
     assertThat(endOffset()).isEqualTo(KEYS);
+    JsonNode checked = api.get("/cluster/c1/check?timeout_ms=30000").ok(200).get("partitions");
+    assertThat(checked.valueStream())
+        .filteredOn(log -> log.get("topic").asString().equals("__idempotency_keys"))
+        .singleElement()
+        .matches(log -> log.get("compared_bytes").asLong() > 0);
   }
 
   @Test
@@ -149,6 +156,24 @@ class ManyIdsTest {
         .singleElement()
         .extracting(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
         .matches(bytes -> bytes >= eventBytes + recordBytes);
+  }
+
+  @Test
+  void checkOfTheReplicasFindsCorruptIds() throws IOException {
+    post("/events?topic=t", join(200, "{'id':'%d','value':0}", ",", "[", "]")).ok(201);
+    String file = "topics/t-0.ids/00000000000000000000.log";
+    Files.write(directory.resolve("c1/broker-1/" + file), new byte[100], StandardOpenOption.WRITE);
+
+    for (String query : List.of("topic=t", "topic=t&cursor=t/0/0/ids")) {
+      JsonNode check = api.get("/cluster/c1/check?" + query).ok(200);
+
+      assertThat(check.get("equal").asBoolean()).isFalse();
+      assertThat(check.get("partitions")).hasSize(1);
+      JsonNode damage = check.at("/partitions/0/damaged/0");
+      assertThat(damage.get("file").asString()).isEqualTo(file);
+      assertThat(damage.get("last_offset").asLong())
+          .isLessThan(damage.get("first_offset").asLong());
+    }
   }
 
   private static Api.Response publish(String format) {

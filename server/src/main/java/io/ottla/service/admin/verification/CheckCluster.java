@@ -9,7 +9,9 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.verification.ClusterCheck.GroupCheck;
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
+import io.ottla.state.datagroup.IdLogs;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.SegmentSource;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,11 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 
 /**
- * Compares the replicas of a cluster's partitions, one partition at a time, within a time limit. A
- * check of all topics first compares the state of the data groups. The check changes no data; any
- * corruption that it finds is reported to the scrubber. Thread-safe.
+ * Compares the replicas of a cluster's partitions and id logs, one partition at a time, within a
+ * time limit. A check of all topics first compares the state of the data groups. The check changes
+ * no data; any corruption that it finds is reported to the scrubber. Thread-safe.
  */
 public final class CheckCluster {
   private final Deployment deployment;
@@ -41,6 +44,13 @@ public final class CheckCluster {
    */
   public record CheckRequest(
       String cluster, Optional<String> topic, Optional<CheckCursor> cursor, Duration timeLimit) {}
+
+  /** A partition, or the idempotency keys of a data group, which have only an id log. */
+  private record Subject(String name, PartitionId id, ClusterDataGroup group) {
+    CheckCursor cursor(long baseOffset, boolean isInIdLog) {
+      return new CheckCursor(name, id.partition(), baseOffset, isInIdLog);
+    }
+  }
 
   public CheckCluster(Deployment deployment) {
     this.deployment = deployment;
@@ -71,24 +81,17 @@ public final class CheckCluster {
       }
     }
     List<PartitionCheck> results = new ArrayList<>();
-    for (Topic topic : topics) {
-      for (int partition = 0; partition < topic.partitions(); partition++) {
-        if (request.cursor().isPresent()
-            && request.cursor().get().isAfter(topic.name(), partition)) {
-          continue;
-        }
-        if (!results.isEmpty() && System.nanoTime() - deadlineNanos >= 0) {
-          return new ClusterCheck(
-              cluster.name(),
-              groups,
-              results,
-              Optional.of(new CheckCursor(topic.name(), partition, 0)));
-        }
-        Optional<CheckCursor> nextCursor =
-            comparePartition(cluster, topic, partition, request.cursor(), deadlineNanos, results);
-        if (nextCursor.isPresent()) {
-          return new ClusterCheck(cluster.name(), groups, results, nextCursor);
-        }
+    for (Subject subject : subjects(cluster, topics, request.topic().isEmpty())) {
+      if (request.cursor().isPresent()
+          && request.cursor().get().isAfter(subject.name(), subject.id().partition())) {
+        continue;
+      }
+      Optional<CheckCursor> nextCursor =
+          !results.isEmpty() && System.nanoTime() - deadlineNanos >= 0
+              ? Optional.of(subject.cursor(0, false))
+              : compare(cluster, subject, request.cursor(), deadlineNanos, results);
+      if (nextCursor.isPresent()) {
+        return new ClusterCheck(cluster.name(), groups, results, nextCursor);
       }
     }
     return new ClusterCheck(cluster.name(), groups, results, Optional.empty());
@@ -106,36 +109,68 @@ public final class CheckCluster {
   private static List<Topic> selectTopics(Cluster cluster, Optional<String> name) {
     return cluster.view().topics().stream()
         .filter(topic -> name.isEmpty() || topic.name().equals(name.get()))
-        .sorted(Comparator.comparing(Topic::name))
         .toList();
   }
 
+  /** Returns what to compare, in the order of the cursors. */
+  private static List<Subject> subjects(Cluster cluster, List<Topic> topics, boolean includesKeys) {
+    List<Subject> subjects = new ArrayList<>();
+    for (Topic topic : topics) {
+      for (int partition = 0; partition < topic.partitions(); partition++) {
+        var id = new PartitionId(topic.id(), partition);
+        subjects.add(new Subject(topic.name(), id, cluster.dataGroup(topic, partition)));
+      }
+    }
+    if (includesKeys) {
+      for (ClusterDataGroup group : cluster.dataGroups()) {
+        subjects.add(new Subject(IdLogs.KEYS_NAME, IdLogs.keyOwner(group.number()), group));
+      }
+    }
+    subjects.sort(Comparator.comparing(Subject::name).thenComparing(each -> each.id().partition()));
+    return subjects;
+  }
+
   /**
-   * Compares the replicas of one partition and appends the result to the list.
+   * Compares the events of a subject and then its id log, and appends the result to the list.
    *
-   * @return a cursor from which to resume if the deadline has passed; empty if the partition is
+   * @return a cursor from which to resume if the deadline has passed; empty if the subject is
    *     finished
    */
-  private static Optional<CheckCursor> comparePartition(
+  private static Optional<CheckCursor> compare(
       Cluster cluster,
-      Topic topic,
-      int partition,
+      Subject subject,
       Optional<CheckCursor> cursor,
       long deadlineNanos,
       List<PartitionCheck> results) {
-    boolean isResuming =
-        cursor.isPresent()
-            && cursor.get().topic().equals(topic.name())
-            && cursor.get().partition() == partition;
-    PartitionComparison comparison =
-        new PartitionComparison(
-            topic, partition, replicas(cluster, cluster.dataGroup(topic, partition)));
-    Optional<Long> nextBaseOffset =
-        comparison.run(
-            isResuming ? cursor.get().baseOffset() : 0,
-            () -> System.nanoTime() - deadlineNanos >= 0);
-    results.add(comparison.result());
-    return nextBaseOffset.map(baseOffset -> new CheckCursor(topic.name(), partition, baseOffset));
+    CheckCursor from =
+        cursor
+            .filter(at ->
+                at.topic().equals(subject.name()) && at.partition() == subject.id().partition())
+            .orElse(subject.cursor(0, false));
+    BooleanSupplier isExpired = () -> System.nanoTime() - deadlineNanos >= 0;
+    var replicas = replicas(cluster, subject.group());
+    var ids = new PartitionComparison(subject.name(), IdLogs.complement(subject.id()), replicas);
+    boolean hasEvents = !subject.id().equals(IdLogs.keyOwner(subject.group().number()));
+    if (!hasEvents) {
+      Optional<Long> next = ids.run(from.baseOffset(), isExpired);
+      PartitionCheck keys = ids.result();
+      if (!keys.brokers().isEmpty()) {
+        results.add(keys);
+      }
+      return next.map(baseOffset -> subject.cursor(baseOffset, true));
+    }
+    var events = new PartitionComparison(subject.name(), subject.id(), replicas);
+    Optional<CheckCursor> next =
+        from.isInIdLog()
+            ? Optional.empty()
+            : events.run(from.baseOffset(), isExpired).map(offset -> subject.cursor(offset, false));
+    if (next.isEmpty()) {
+      next =
+          ids.run(from.isInIdLog() ? from.baseOffset() : 0, isExpired)
+              .map(offset -> subject.cursor(offset, true));
+    }
+    results.add(events.result().withIdLog(ids.result()));
+    return next;
   }
 
   /** Returns the local and remote replicas of a data group, by broker id. */

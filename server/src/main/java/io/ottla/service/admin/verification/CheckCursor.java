@@ -7,13 +7,22 @@ import java.util.Optional;
  *
  * <pre>{@code
  * orders/0/1000        topic, partition, base offset of the next segment
+ * orders/0/40/ids      the same for the id log, which follows the events
  * }</pre>
  */
-public record CheckCursor(String topic, int partition, long baseOffset) {
+public record CheckCursor(String topic, int partition, long baseOffset, boolean isInIdLog) {
+  private static final String ID_LOG = "ids";
+
+  /** Creates a position among the events of a partition. */
+  public CheckCursor(String topic, int partition, long baseOffset) {
+    this(topic, partition, baseOffset, false);
+  }
+
   /** Parses a cursor, or returns empty if the text is malformed. */
   public static Optional<CheckCursor> parse(String text) {
     String[] parts = text.split("/", -1);
-    if (parts.length != 3) {
+    boolean isInIdLog = parts.length == 4 && parts[3].equals(ID_LOG);
+    if (parts.length != 3 && !isInIdLog) {
       return Optional.empty();
     }
     try {
@@ -21,7 +30,7 @@ public record CheckCursor(String topic, int partition, long baseOffset) {
       long baseOffset = Long.parseLong(parts[2]);
       return partition < 0 || baseOffset < 0
           ? Optional.empty()
-          : Optional.of(new CheckCursor(parts[0], partition, baseOffset));
+          : Optional.of(new CheckCursor(parts[0], partition, baseOffset, isInIdLog));
     } catch (NumberFormatException e) {
       return Optional.empty();
     }
@@ -29,7 +38,7 @@ public record CheckCursor(String topic, int partition, long baseOffset) {
 
   @Override
   public String toString() {
-    return topic + "/" + partition + "/" + baseOffset;
+    return topic + "/" + partition + "/" + baseOffset + (isInIdLog ? "/" + ID_LOG : "");
   }
 
   /**

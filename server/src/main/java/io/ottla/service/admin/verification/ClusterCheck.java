@@ -3,6 +3,7 @@ package io.ottla.service.admin.verification;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The result of comparing the replicas of a cluster. Immutable.
@@ -84,6 +85,29 @@ public record ClusterCheck(
     public boolean equal() {
       return differing.isEmpty() && damaged.isEmpty();
     }
+
+    /** Adds the findings for the partition's id log, unless no replica has one. */
+    PartitionCheck withIdLog(PartitionCheck ids) {
+      if (ids.brokers.isEmpty()) {
+        return this;
+      }
+      return new PartitionCheck(
+          topic,
+          partition,
+          brokers,
+          union(missing, ids.missing),
+          startOffset,
+          endOffset,
+          comparedOffsets,
+          bytes + ids.bytes,
+          union(differing, ids.differing),
+          Stream.concat(damaged.stream(), ids.damaged.stream().map(Damage::withoutOffsets))
+              .toList());
+    }
+
+    private static List<Integer> union(List<Integer> brokers, List<Integer> others) {
+      return Stream.concat(brokers.stream(), others.stream()).distinct().sorted().toList();
+    }
   }
 
   /**
@@ -98,5 +122,10 @@ public record ClusterCheck(
       long positionBytes,
       long lengthBytes,
       long startOffset,
-      long nextOffset) {}
+      long nextOffset) {
+    /** The offsets of an id log are not those of events. */
+    private Damage withoutOffsets() {
+      return new Damage(broker, file, positionBytes, lengthBytes, 0, 0);
+    }
+  }
 }

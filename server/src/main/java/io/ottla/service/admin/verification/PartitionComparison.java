@@ -2,7 +2,7 @@ package io.ottla.service.admin.verification;
 
 import io.ottla.service.admin.verification.ClusterCheck.Damage;
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
-import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.partition.SegmentSource.Layout;
 import io.ottla.storage.segment.CorruptRange;
@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the replicas of one partition, segment by segment. Single-use and not thread-safe.
+ * Compares the replicas of one partition or id log, segment by segment. Single-use and not
+ * thread-safe.
  *
  * <p>The name of a segment's {@code .log} file contains its base offset and compaction count, and
  * files with the same name have the same contents on all replicas. A segment is therefore compared
@@ -39,8 +40,8 @@ import org.slf4j.LoggerFactory;
 final class PartitionComparison {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionComparison.class);
 
-  private final Topic topic;
-  private final int partition;
+  private final String topicName;
+  private final PartitionId log;
   private final Map<Integer, SegmentSource> replicas = new LinkedHashMap<>();
   private final Map<Integer, Layout> layouts = new LinkedHashMap<>();
   private final TreeSet<Integer> missingBrokers = new TreeSet<>();
@@ -56,9 +57,10 @@ final class PartitionComparison {
    *
    * @param replicas all replicas by broker id; a value is empty if that replica is unavailable
    */
-  PartitionComparison(Topic topic, int partition, Map<Integer, Optional<SegmentSource>> replicas) {
-    this.topic = topic;
-    this.partition = partition;
+  PartitionComparison(
+      String topicName, PartitionId log, Map<Integer, Optional<SegmentSource>> replicas) {
+    this.topicName = topicName;
+    this.log = log;
     this.endOffset = Long.MAX_VALUE;
     replicas.forEach(this::addReplica);
     endOffset = layouts.isEmpty() ? 0 : Math.max(startOffset, endOffset);
@@ -78,10 +80,9 @@ final class PartitionComparison {
 
   private Optional<Layout> layoutOf(int broker, SegmentSource replica) {
     try {
-      return replica.layout(topic.id(), partition);
+      return replica.layout(log.topicId(), log.partition());
     } catch (IOException e) {
-      LOG.debug(
-          "cannot list segments, skipping replica: topic={} broker={}", topic.name(), broker, e);
+      LOG.debug("cannot list segments, skipping replica: topic={} broker={}", topicName, broker, e);
       return Optional.empty();
     }
   }
@@ -112,8 +113,8 @@ final class PartitionComparison {
   /** Returns the result for the segments compared so far. */
   PartitionCheck result() {
     return new PartitionCheck(
-        topic.name(),
-        partition,
+        topicName,
+        log.partition() < 0 ? ~log.partition() : log.partition(),
         new ArrayList<>(new TreeSet<>(layouts.keySet())),
         new ArrayList<>(missingBrokers),
         startOffset,
@@ -175,7 +176,7 @@ final class PartitionComparison {
     for (int broker : layouts.keySet()) {
       try {
         Optional<SegmentDigest> digest =
-            replicas.get(broker).digest(topic.id(), partition, segment.shortest);
+            replicas.get(broker).digest(log.topicId(), log.partition(), segment.shortest);
         if (digest.isEmpty()) {
           return; // trimmed or compacted concurrently
         }
@@ -183,8 +184,7 @@ final class PartitionComparison {
       } catch (IOException e) {
         // The broker is stopping, its disk is failing or its node is unreachable. Continue with the
         // other replicas.
-        LOG.info(
-            "cannot read segment, skipping replica: topic={} broker={}", topic.name(), broker, e);
+        LOG.info("cannot read segment, skipping replica: topic={} broker={}", topicName, broker, e);
         missingBrokers.add(broker);
       }
     }

@@ -7137,6 +7137,9 @@ components:
               missing: {description: The brokers whose replica could not be checked, type: array, items: {type: integer}}
               differing: {description: The brokers whose state differs from the majority, type: array, items: {type: integer}}
         partitions:
+          description: >-
+            Each result includes the partition's stored event ids. The idempotency keys of a data group are listed as a partition of
+            `__idempotency_keys`.
           type: array
           items:
             type: object

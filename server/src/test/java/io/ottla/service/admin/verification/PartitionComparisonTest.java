@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.SegmentDigest;
@@ -64,7 +65,8 @@ class PartitionComparisonTest {
   }
 
   private static PartitionCheck compare(Map<Integer, Optional<SegmentSource>> sources) {
-    PartitionComparison comparison = new PartitionComparison(TOPIC, 0, sources);
+    PartitionComparison comparison =
+        new PartitionComparison(TOPIC.name(), new PartitionId(TOPIC.id(), 0), sources);
     assertThat(comparison.run(0, () -> false)).isEmpty();
     return comparison.result();
   }
