@@ -129,9 +129,12 @@ public sealed interface DataCommand {
    * Requires feature level 2.
    *
    * @param records a sequence of {@link IdRecord}s
+   * @param forgottenUpToMs the guarded time up to which the backup may lack ids, or 0. Only the
+   *     command that creates the log uses it
    */
   @Kind(33)
-  record RestoreIdRecords(UUID topicId, int partition, ByteBuffer records) implements OfPartition {}
+  record RestoreIdRecords(UUID topicId, int partition, ByteBuffer records, long forgottenUpToMs)
+      implements OfPartition {}
 
   /**
    * Deletes the expired segments of the group's id logs, and moves any event ids from the heap to

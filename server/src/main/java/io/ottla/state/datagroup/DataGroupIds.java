@@ -91,6 +91,17 @@ public final class DataGroupIds {
     }
   }
 
+  /** Returns the guarded time up to which a partition may lack ids, or 0. */
+  public long forgottenUpToMs(PartitionId partition) {
+    return logs.find(partition)
+        .map(log -> log.ids().forgottenUpToMs())
+        .orElseGet(() -> evictedUpToMs(heap.snapshot(partition)));
+  }
+
+  private static long evictedUpToMs(List<IdWindow.Snapshot> chunks) {
+    return chunks.isEmpty() ? 0 : chunks.getFirst().evictedUpToMs();
+  }
+
   /** Returns whether the leader has looked up the ids of a token in all earlier entries. */
   boolean isChecked(PartitionReplica replica, IdDedupToken token) throws IOException {
     ensureLog(replica);
@@ -131,7 +142,9 @@ public final class DataGroupIds {
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    ensureLog(replica);
+    if (logs.find(replica.id()).isEmpty()) {
+      logs.create(replica, List.of(), restore.forgottenUpToMs());
+    }
     logs.append(replica.id(), IdLog.parse(restore.records()));
     return CommandResult.DONE;
   }
@@ -154,7 +167,7 @@ public final class DataGroupIds {
       logs.create(
           replica,
           chunks.stream().flatMap(chunk -> StoredIds.ofIds(chunk.ids()).stream()).toList(),
-          chunks.isEmpty() ? 0 : chunks.getFirst().evictedUpToMs());
+          evictedUpToMs(chunks));
       heap.drop(replica.id());
     }
   }

@@ -256,9 +256,14 @@ public final class IdLog {
     return intactFrom;
   }
 
-  /** Reads all records in order. The log must not change meanwhile. */
+  /**
+   * Reads the records in order, except those up to a corrupt block, which lookups also ignore. The
+   * log must not change meanwhile.
+   */
   public void forEachBlock(BlockConsumer consumer) throws IOException {
-    blocks.read(0, log.endOffset(), (_, records) -> consumer.accept(parse(records)));
+    var _ = log.repair().scrub(Optional.empty(), Long.MAX_VALUE);
+    ignoredBelow = blocks.intactFrom();
+    blocks.read(ignoredBelow, log.endOffset(), (_, records) -> consumer.accept(parse(records)));
     consumer.accept(parse(tail().records()));
   }
 

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.api.DamagedBucket.Damage;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -61,6 +63,32 @@ class IdRestoreTest {
           .containsExactly(0, BATCH_EVENTS, BATCH_EVENTS);
       DamagedBucket.backUp(api, "").ok(200);
     }
+  }
+
+  @Test
+  void idsThatWereCorruptWhenBackedUpDoNotPreventTheRestoreOfATopic() throws IOException {
+    try (var server = DamagedBucket.create(original, bucket.settings())) {
+      Api api = server.api();
+      api.post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
+      repeatedCount(api, 0);
+      repeatedCount(api, 1);
+      corruptFirstBlock("t-0.ids");
+      DamagedBucket.awaitIdleBackup(server, new TieredTopic(api, "t"));
+      assertThat(api.delete("/topic/t").status()).isEqualTo(204);
+
+      api.restore("topics=t", "{}").ok(201);
+
+      assertThat(api.get("/topic/t").ok(200).at("/partition_details/0/end_offset").asInt())
+          .isEqualTo(2 * BATCH_EVENTS);
+      assertThat(api.get("/topic/t").ok(200).get("id_window_ms").asLong()).isLessThan(86_400_000);
+      assertThat(IntStream.range(0, 2).map(batch -> repeatedCount(api, batch)))
+          .containsExactly(0, BATCH_EVENTS);
+    }
+  }
+
+  private void corruptFirstBlock(String directory) throws IOException {
+    Path file = original.resolve("c1/broker-1/topics/" + directory + "/00000000000000000000.log");
+    Files.write(file, new byte[100], StandardOpenOption.WRITE);
   }
 
   /** Returns the time of the restore point. */

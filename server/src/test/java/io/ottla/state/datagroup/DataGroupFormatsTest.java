@@ -185,7 +185,7 @@ class DataGroupFormatsTest {
         List.of(
             new DataCommand.FenceAppends(ORDERS, false),
             new DataCommand.ExpireIds(),
-            new DataCommand.RestoreIdRecords(ORDERS, 0, restored.clear()),
+            new DataCommand.RestoreIdRecords(ORDERS, 0, restored.clear(), 0),
             new Append(ORDERS, 0, batch("checked", utf8("1")), Optional.of(token)),
             new DataCommand.OfQueue(new QueueKey(ORDERS, 0, 0), new GiveUp(5, 7, 0)),
             DataCommand.OfTransaction.of(

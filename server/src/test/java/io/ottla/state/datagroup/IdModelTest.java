@@ -387,7 +387,7 @@ class IdModelTest {
       for (IdRecord record : records.get(partition)) {
         StoredIds.below(record, end).ifPresent(kept -> kept.writeTo(bytes));
       }
-      apply(new DataCommand.RestoreIdRecords(topic, partition, bytes.flip()));
+      apply(new DataCommand.RestoreIdRecords(topic, partition, bytes.flip(), 0));
       models.get(partition).events.removeIf(event -> event.offset() >= end);
     }
   }

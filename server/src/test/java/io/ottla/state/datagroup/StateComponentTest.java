@@ -97,7 +97,7 @@ class StateComponentTest {
           case ID_LOGS ->
               List.of(
                   new DataCommand.RestoreIdRecords(
-                      TOPIC, partition, ByteBuffer.allocate(IdRecord.BYTES)));
+                      TOPIC, partition, ByteBuffer.allocate(IdRecord.BYTES), 0));
           case QUEUES -> leaseEvent(partition);
           case WEBHOOK_ATTEMPTS -> logAttempt(partition);
           case TRANSACTIONS -> openTransaction(partition);

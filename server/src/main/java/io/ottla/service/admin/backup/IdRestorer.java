@@ -16,21 +16,26 @@ import java.util.List;
 final class IdRestorer {
   private static final int RECORDS_PER_ENTRY = 16_384;
 
+  private final DataGroupIds backup;
+  private final PartitionId source;
   private final RestoreWriter writer;
   private final Topic topic;
   private final int partition;
   private final long endOffset;
   private final ByteBuffer records = ByteBuffer.allocate(RECORDS_PER_ENTRY * IdRecord.BYTES);
 
-  IdRestorer(RestoreWriter writer, Topic topic, int partition, long endOffset) {
+  IdRestorer(
+      DataGroupIds backup, PartitionId source, RestoreWriter writer, Topic topic, long endOffset) {
+    this.backup = backup;
+    this.source = source;
     this.writer = writer;
     this.topic = topic;
-    this.partition = partition;
+    this.partition = source.partition();
     this.endOffset = endOffset;
   }
 
-  /** Copies the ids of a partition in a backup, whose level is at most the given one. */
-  void restore(DataGroupIds backup, PartitionId source, int featureLevel) throws IOException {
+  /** Copies the ids from the backup, whose level is at most the given one. */
+  void restore(int featureLevel) throws IOException {
     for (IdWindow.Snapshot ids : backup.onHeap(source)) {
       for (IdWindow.Snapshot chunk : ids.chunksBelow(endOffset)) {
         if (featureLevel >= FeatureLevel.V2_0) {
@@ -41,7 +46,10 @@ final class IdRestorer {
       }
     }
     backup.readLog(source, this::add);
-    flush();
+    if (featureLevel >= FeatureLevel.V2_0
+        && (records.position() > 0 || backup.forgottenUpToMs(source) > 0)) {
+      flush();
+    }
   }
 
   private void add(List<IdRecord> added) throws IOException {
@@ -54,11 +62,11 @@ final class IdRestorer {
   }
 
   private void flush() throws IOException {
-    if (records.position() > 0) {
-      ByteBuffer copy = ByteBuffer.allocate(records.position()).put(records.flip()).flip();
-      apply(new DataCommand.RestoreIdRecords(topic.id(), partition, copy));
-      records.clear();
-    }
+    ByteBuffer copy = ByteBuffer.allocate(records.position()).put(records.flip()).flip();
+    apply(
+        new DataCommand.RestoreIdRecords(
+            topic.id(), partition, copy, backup.forgottenUpToMs(source)));
+    records.clear();
   }
 
   private void apply(DataCommand.OfPartition command) throws IOException {

@@ -197,11 +197,10 @@ final class RestoreJob {
       progress.report("copying events", Math.min(copiedBytes, totalBytes), totalBytes);
     }
     createPartitionIfAbsent(topic, partition, range.startOffset());
-    new IdRestorer(writer, topic, partition, range.endOffset())
-        .restore(
-            backup.eventIds(copy.source(), partition),
-            new PartitionId(copy.source().id(), partition),
-            cluster.featureLevel());
+    var source = new PartitionId(copy.source().id(), partition);
+    new IdRestorer(
+            backup.eventIds(copy.source(), partition), source, writer, topic, range.endOffset())
+        .restore(cluster.featureLevel());
   }
 
   private static void requireCodec(Topic topic, RecordBatch batch) {
