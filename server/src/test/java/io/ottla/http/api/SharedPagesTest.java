@@ -117,4 +117,24 @@ class SharedPagesTest {
 
     assertThat(partitions).contains(0, 1);
   }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 8})
+  void idlePartitionsDoNotSkewTheTurnsOfTheOthers(int maxEvents) {
+    String topic = "sparse" + maxEvents;
+    createTopic(topic, 32);
+    publish(topic, 0, 5000, 1);
+    publish(topic, 1, 5000, 1);
+    String path = "/events?topic=%s&partition=all&max_events=%d".formatted(topic, maxEvents);
+    int[] turns = new int[2];
+
+    String cursor = "";
+    for (int i = 0; i < 40; i++) {
+      JsonNode page = api.get(path + cursor).ok(200);
+      turns[partitionsOf(page).getFirst()]++;
+      cursor = "&cursor=" + page.get("cursor").asString();
+    }
+
+    assertThat(Math.min(turns[0], turns[1])).isGreaterThanOrEqualTo(10);
+  }
 }

@@ -38,6 +38,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -87,8 +89,7 @@ final class PollFetcher {
   private long confirmedSinceNanos = System.nanoTime();
 
   /**
-   * Creates a fetcher. The partition order depends only on the positions; see {@link
-   * #rotationDistance}.
+   * Creates a fetcher.
    *
    * @param leaderEpochs the leader epoch of each position, or {@link LogBounds#UNKNOWN_EPOCH}
    */
@@ -106,11 +107,7 @@ final class PollFetcher {
     this.batchReader = batchReader;
     this.limits = limits;
     this.collector = new RecordCollector(cluster, limits, scan);
-    List<TopicPartition> order = new ArrayList<>(positions.keySet());
-    Collections.sort(order);
-    Collections.rotate(order, rotationDistance(positions));
-    this.positions = new LinkedHashMap<>();
-    order.forEach(partition -> this.positions.put(partition, positions.get(partition)));
+    this.positions = new LinkedHashMap<>(new TreeMap<>(positions));
     this.startOffsets = new HashMap<>(positions);
   }
 
@@ -134,20 +131,6 @@ final class PollFetcher {
    * tail of the log was truncated, {@code toOffset} is less than {@code fromOffset}.
    */
   record RemovedOffsets(long fromOffset, long toOffset) {}
-
-  /**
-   * Returns the distance by which to rotate the partition order. It varies between responses, so
-   * that no partition is starved, but depends only on the positions, so that replaying a cursor
-   * returns the same events. The sum of the positions is hashed because equally sized responses
-   * could otherwise always start at the same partition.
-   */
-  private static int rotationDistance(Map<TopicPartition, Long> positions) {
-    long sum = 0;
-    for (long position : positions.values()) {
-      sum += position;
-    }
-    return (int) ((sum * 0x9e3779b97f4a7c15L) >>> 33);
-  }
 
   /** Like {@link #fetch}, for the first pass of a poll. See {@link LongPollPacer}. */
   boolean fetchPaced(ReadLimits limits) throws InterruptedException {
@@ -214,11 +197,14 @@ final class PollFetcher {
   }
 
   /**
-   * Returns the partitions with the fewest events first, and those with many in rotation. The
-   * rotation also chooses the very first, because only its first event may exceed the size limit.
+   * Returns the partitions with the fewest events first, and those with many in a shuffled order.
+   * The shuffle also chooses the very first, because only its first event may exceed the size
+   * limit. Its seed is the positions, so a retry gets the same events while none are appended.
    */
-  private static List<TopicPartition> readOrder(Map<TopicPartition, Long> unread) {
+  private List<TopicPartition> readOrder(Map<TopicPartition, Long> unread) {
     List<TopicPartition> order = new ArrayList<>(unread.keySet());
+    long seed = positions.values().stream().mapToLong(Long::longValue).sum();
+    Collections.shuffle(order, new SplittableRandom(seed));
     TopicPartition first = order.stream().filter(p -> unread.get(p) > 0).findFirst().orElse(null);
     order.sort(
         Comparator.comparing((TopicPartition partition) -> !partition.equals(first))
