@@ -143,6 +143,16 @@ class DumpCommandTest {
     assertThat(shell.run("dump", "/dev/null").err()).contains("/dev/null is not a regular file");
   }
 
+  @Test
+  void idLogIsNotPrintedAsEvents() throws IOException {
+    Files.createDirectory(directory.resolve("orders-0.ids"));
+
+    Result result = dump("orders-0.ids/" + SEGMENT, threeBatches());
+
+    assertThat(result.out()).isEmpty();
+    assertThat(result.err()).contains("hashes of ids");
+  }
+
   private Result dump(String name, byte[] content) throws IOException {
     return shell.run("dump", Files.write(directory.resolve(name), content).toString());
   }

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -27,6 +28,9 @@ import picocli.CommandLine.Parameters;
       "Stability: experimental."
     })
 public final class DumpCommand extends ConsoleCommand {
+  /** The end of the name of a directory with an id log. */
+  private static final Pattern ID_LOG = Pattern.compile("-\\d+\\.ids(\\.[0-9a-f-]{36}[.\\w]*)?$");
+
   @Parameters(
       paramLabel = "FILE",
       arity = "1..*",
@@ -43,6 +47,9 @@ public final class DumpCommand extends ConsoleCommand {
       }
       if (!Files.exists(path)) {
         throw CommandFailure.notFound("no such file: " + path);
+      }
+      if (ID_LOG.matcher(path.toAbsolutePath().getParent().toString()).find()) {
+        throw CommandFailure.usage(path + " holds hashes of ids, and no events; leave it out");
       }
       if (!Files.isRegularFile(path)) {
         throw CommandFailure.usage(path + " is not a regular file; save its content in one first");

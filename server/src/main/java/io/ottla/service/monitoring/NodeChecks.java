@@ -134,6 +134,7 @@ public final class NodeChecks {
             .forEach(replica -> replicaProblem(cluster.name(), replica).ifPresent(problems::add));
         overdueErasure(cluster.name(), erasureOverdue(cluster), deployment.clock().instant())
             .ifPresent(problems::add);
+        damagedIds(cluster).ifPresent(problems::add);
         Stream<StateUsage> usages =
             DescribeLimits.localUsage(cluster).stream().map(DescribeLimits.GroupUsage::usage);
         privileged.addAll(limitProblems(cluster.name(), usages));
@@ -251,6 +252,22 @@ public final class NodeChecks {
                     replica.broker(),
                     cluster,
                     replica.stalled() ? "stalled" : replica.lag() + " entries behind")));
+  }
+
+  /** Only the copy of a leader affects clients. */
+  private static Optional<HealthProblem> damagedIds(Cluster cluster) {
+    String summary =
+        "Cluster %s has corrupt event ids or idempotency keys, so a retry may be stored twice.";
+    return cluster.dataGroups().stream()
+        .flatMap(group -> group.localLeader().stream())
+        .flatMap(leader -> leader.eventIds().logs().all().stream())
+        .filter(log -> log.isDamaged())
+        .findAny()
+        .map(_ ->
+            HealthProblem.of(
+                ProblemKind.IDS_DAMAGED,
+                Resource.ofCluster(cluster.name()),
+                summary.formatted(cluster.name())));
   }
 
   /** Returns by how much the latest step of erasure on this node has missed the deadline. */

@@ -36,6 +36,12 @@ public enum ProblemKind {
       Severity.ERROR, "Delete events or enlarge the disk. Publishing then resumes by itself."),
   REPLICA_STALLED(
       Severity.ERROR, "Its disk may be unresponsive. Check the disk, and then restart the node."),
+  /** Requires feature level 2. */
+  IDS_DAMAGED(
+      Severity.ERROR,
+      "Start any stopped broker, so that it can repair them. If no replica has an intact copy, this"
+          + " ends when they expire."),
+
   /** Since: its last response to a heartbeat. */
   NODE_UNREACHABLE(
       Severity.WARNING,

@@ -273,6 +273,7 @@ final class IdIndex {
       boolean isCurrent = files.containsAll(inputs);
       remove(inputs.stream().filter(files::contains).toList());
       if (result.isEmpty() || !isCurrent) {
+        remove(result.stream().filter(file -> !files.contains(file)).toList());
         throw new IOException("their index was corrupt, and is being rebuilt");
       }
       files.add(result.get());

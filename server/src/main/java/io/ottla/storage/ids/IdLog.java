@@ -124,6 +124,11 @@ public final class IdLog {
         segment.baseOffset() <= lastMissing ? segment.lastAppendTimeMs() : 0);
   }
 
+  /** Returns whether a block is known to be corrupt, and has not been repaired. */
+  public boolean isDamaged() {
+    return blocks.intactFrom() > log.startOffset();
+  }
+
   /** Returns the disk space that the blocks and their index take. */
   public long sizeBytes() {
     return log.sizeBytes() + index.sizeBytes();

@@ -22,16 +22,23 @@ final class IdRestorer {
   private final Topic topic;
   private final int partition;
   private final long endOffset;
+  private final long expiredBeforeMs;
   private final ByteBuffer records = ByteBuffer.allocate(RECORDS_PER_ENTRY * IdRecord.BYTES);
 
   IdRestorer(
-      DataGroupIds backup, PartitionId source, RestoreWriter writer, Topic topic, long endOffset) {
+      DataGroupIds backup,
+      PartitionId source,
+      RestoreWriter writer,
+      Topic topic,
+      long endOffset,
+      long nowMs) {
     this.backup = backup;
     this.source = source;
     this.writer = writer;
     this.topic = topic;
     this.partition = source.partition();
     this.endOffset = endOffset;
+    this.expiredBeforeMs = nowMs - Math.max(topic.config().minIdWindowMs(), IdWindow.MAX_AGE_MS);
   }
 
   /** Copies the ids from the backup, whose level is at most the given one. */
@@ -54,7 +61,9 @@ final class IdRestorer {
 
   private void add(List<IdRecord> added) throws IOException {
     for (IdRecord record : added) {
-      StoredIds.below(record, endOffset).ifPresent(kept -> kept.writeTo(records));
+      StoredIds.below(record, endOffset)
+          .filter(kept -> kept.timeMs() >= expiredBeforeMs)
+          .ifPresent(kept -> kept.writeTo(records));
       if (!records.hasRemaining()) {
         flush();
       }
@@ -63,9 +72,8 @@ final class IdRestorer {
 
   private void flush() throws IOException {
     ByteBuffer copy = ByteBuffer.allocate(records.position()).put(records.flip()).flip();
-    apply(
-        new DataCommand.RestoreIdRecords(
-            topic.id(), partition, copy, backup.forgottenUpToMs(source)));
+    long forgottenUpToMs = Math.max(expiredBeforeMs, backup.forgottenUpToMs(source));
+    apply(new DataCommand.RestoreIdRecords(topic.id(), partition, copy, forgottenUpToMs));
     records.clear();
   }
 

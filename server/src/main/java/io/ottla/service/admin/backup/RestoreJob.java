@@ -199,7 +199,12 @@ final class RestoreJob {
     createPartitionIfAbsent(topic, partition, range.startOffset());
     var source = new PartitionId(copy.source().id(), partition);
     new IdRestorer(
-            backup.eventIds(copy.source(), partition), source, writer, topic, range.endOffset())
+            backup.eventIds(copy.source(), partition),
+            source,
+            writer,
+            topic,
+            range.endOffset(),
+            cluster.clock().millis())
         .restore(cluster.featureLevel());
   }
 

@@ -6810,6 +6810,7 @@ components:
             - cluster_unavailable
             - publishing_rejected
             - replica_stalled
+            - ids_damaged
             - node_unreachable
             - node_degraded
             - insecure
