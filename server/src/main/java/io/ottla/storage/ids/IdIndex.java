@@ -49,7 +49,11 @@ import java.util.stream.LongStream;
  * A corrupt file is deleted, and then built again.
  */
 final class IdIndex {
-  /** This many of the newest blocks are scanned instead of indexed. */
+  /**
+   * A lookup scans one of the newest blocks for each hash, within these bounds, or indexes them.
+   */
+  private static final int MIN_SCANNED_BLOCKS = 4;
+
   private static final int MAX_SCANNED_BLOCKS = 32;
 
   /** This many are left to the first lookup, so that a follower merges less. */
@@ -117,9 +121,10 @@ final class IdIndex {
     lock.lock();
     try {
       load();
-      for (var gap = findGap(fromOffset, toOffset, MAX_SCANNED_BLOCKS);
+      int maxScanned = Math.clamp(hashes.length, MIN_SCANNED_BLOCKS, MAX_SCANNED_BLOCKS);
+      for (var gap = findGap(fromOffset, toOffset, maxScanned);
           gap.isPresent();
-          gap = findGap(fromOffset, toOffset, MAX_SCANNED_BLOCKS)) {
+          gap = findGap(fromOffset, toOffset, maxScanned)) {
         if (gap.get().to() - gap.get().from() > MAX_BLOCKS_PER_STEP) {
           throw new IOException("their index is being rebuilt");
         }

@@ -42,24 +42,44 @@ record BloomFilter(long positionBytes, int blockCount, int salt) {
   }
 
   long endBytes() {
-    return positionBytes + (long) blockCount * BLOCK_BYTES;
+    return startOf(blockCount);
   }
 
-  /** Returns false only if the hash was not added. */
-  boolean mayContain(MemorySegment file, long hash) throws CorruptFileException {
+  /** Returns those of some hashes that may have been added. */
+  long[] select(MemorySegment file, long[] hashes) throws CorruptFileException {
+    // A loop of its own lets the processor wait for many cache lines at once.
+    long[] checksums = new long[hashes.length];
+    for (int i = 0; i < hashes.length; i++) {
+      checksums[i] = file.get(WORD, startOf(blockOf(hashes[i])) + WORDS * Long.BYTES);
+    }
+    int count = 0;
+    long[] selected = new long[hashes.length];
+    for (int i = 0; i < hashes.length; i++) {
+      if (mayContain(file, hashes[i], checksums[i])) {
+        selected[count++] = hashes[i];
+      }
+    }
+    return Arrays.copyOf(selected, count);
+  }
+
+  private boolean mayContain(MemorySegment file, long hash, long storedChecksum)
+      throws CorruptFileException {
     int block = blockOf(hash);
-    long start = positionBytes + (long) block * BLOCK_BYTES;
     long checksum = salt + (long) block;
     long missingBits = 0;
     for (int i = 0; i < WORDS; i++) {
-      long word = file.get(WORD, start + (long) i * Long.BYTES);
+      long word = file.get(WORD, startOf(block) + (long) i * Long.BYTES);
       missingBits |= bit(hash, i) & ~word;
       checksum = extend(checksum, word);
     }
-    if (checksum != file.get(WORD, start + WORDS * Long.BYTES)) {
-      throw new CorruptFileException("wrong checksum at position " + start);
+    if (checksum != storedChecksum) {
+      throw new CorruptFileException("wrong checksum at position " + startOf(block));
     }
     return missingBits == 0;
+  }
+
+  private long startOf(int block) {
+    return positionBytes + (long) block * BLOCK_BYTES;
   }
 
   private int blockOf(long hash) {
@@ -110,7 +130,7 @@ record BloomFilter(long positionBytes, int blockCount, int salt) {
         Arrays.fill(words, 0);
         block++;
         if (!out.hasRemaining() || block == blockCount) {
-          file.write(out.flip(), positionBytes + (long) block * BLOCK_BYTES - out.limit());
+          file.write(out.flip(), startOf(block) - out.limit());
           out.clear();
         }
       }

@@ -8,6 +8,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.LongConsumer;
@@ -295,10 +296,11 @@ public final class IndexFile implements AutoCloseable {
   /** Reports the offsets that may have any of some hashes. The file must be mapped and filtered. */
   public void findFiltered(long[] hashes, LongConsumer found) throws IOException {
     MemorySegment bytes = ((Mapped) source).bytes();
+    long[] shortened = new long[hashes.length];
+    Arrays.setAll(shortened, i -> hashes[i] & FILTERED_HASH_MASK);
     try {
-      for (long fullHash : hashes) {
-        long hash = fullHash & FILTERED_HASH_MASK;
-        int index = filter.mayContain(bytes, hash) ? lowerBound(hash) : header.entryCount();
+      for (long hash : filter.select(bytes, shortened)) {
+        int index = lowerBound(hash);
         while (index < header.entryCount() && (entryAt(index) & FILTERED_HASH_MASK) == hash) {
           found.accept(header.baseOffset() + entryAt(index++) - hash);
         }
