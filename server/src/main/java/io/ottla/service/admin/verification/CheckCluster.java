@@ -126,7 +126,8 @@ public final class CheckCluster {
         subjects.add(new Subject(IdLogs.KEYS_NAME, IdLogs.keyOwner(group.number()), group));
       }
     }
-    subjects.sort(Comparator.comparing(Subject::name).thenComparing(each -> each.id().partition()));
+    subjects.sort(
+        Comparator.comparing(Subject::name).thenComparingInt(each -> each.id().partition()));
     return subjects;
   }
 
