@@ -257,17 +257,15 @@ public final class NodeChecks {
   /** Only the copy of a leader affects clients. */
   private static Optional<HealthProblem> damagedIds(Cluster cluster) {
     String summary =
-        "Cluster %s has corrupt event ids or idempotency keys, so a retry may be stored twice.";
+        "Cluster %s has corrupt event ids or idempotency keys, so a retry may be stored twice."
+            .formatted(cluster.name());
     return cluster.dataGroups().stream()
         .flatMap(group -> group.localLeader().stream())
         .flatMap(leader -> leader.eventIds().logs().all().stream())
         .filter(log -> log.isDamaged())
         .findAny()
         .map(_ ->
-            HealthProblem.of(
-                ProblemKind.IDS_DAMAGED,
-                Resource.ofCluster(cluster.name()),
-                summary.formatted(cluster.name())));
+            HealthProblem.of(ProblemKind.IDS_DAMAGED, Resource.ofCluster(cluster.name()), summary));
   }
 
   /** Returns by how much the latest step of erasure on this node has missed the deadline. */
