@@ -97,6 +97,7 @@ final class DamagedBucket {
     TieredTopic.eventually(() ->
         assertThat(archiver.committedSnapshot(1).stream().flatMap(s -> s.partitions().stream()))
             .filteredOn(partition -> partition.topicId().toString().equals(id))
+            .filteredOn(partition -> partition.partition() >= 0) // not its id log
             .singleElement()
             .matches(partition -> partition.files().size() == segments)
             .matches(partition -> partition.objectOf(newest).isPresent()));
