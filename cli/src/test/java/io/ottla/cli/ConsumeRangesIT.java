@@ -16,10 +16,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests time ranges and deleted events with {@code consume} and a real server. */
+@Tag("merge")
 class ConsumeRangesIT {
   @RegisterExtension static final SharedServer server = new SharedServer();
 

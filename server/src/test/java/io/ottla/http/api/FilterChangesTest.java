@@ -19,6 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests what a new filter does to the jobs of a queue or webhook, and when it needs force. */
+@Tag("merge")
 class FilterChangesTest {
   @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
   @RegisterExtension final QueueFixture queue = new QueueFixture(deployment.api());

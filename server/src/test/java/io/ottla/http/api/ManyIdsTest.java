@@ -174,7 +174,7 @@ class ManyIdsTest {
       assertThat(damage.get("last_offset").asLong())
           .isLessThan(damage.get("first_offset").asLong());
     }
-    await().until(() -> api.get("/problems").text().contains("ids_damaged"));
+    MetricsPage.awaitProblem("ids_damaged", api, "c1");
   }
 
   private static Api.Response publish(String format) {

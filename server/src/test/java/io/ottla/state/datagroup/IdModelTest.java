@@ -44,12 +44,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Compares three replicas with an {@link IdModel} over a simulated month. Partition 0 has a queue,
  * whose jobs are cancelled, deleted and lost. Partition 1 is compacted, erased and offloaded.
  */
+@Tag("merge")
 class IdModelTest {
   private static final int STEPS = TestScale.of(500, 3_000);
   private static final long STEP_SECONDS = 31 * 86_400L / STEPS;

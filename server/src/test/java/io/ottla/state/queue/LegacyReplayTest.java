@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * and the eviction of dead letters. The checkpoints after each must be those that version 1.0.0
  * wrote, from which the checksums were computed. So neither they nor the sequences may change.
  */
+@Tag("merge")
 class LegacyReplayTest {
   private static final List<String> FILTERS = List.of("", "2", "3", "5");
   private static final List<AckType> ACKS =

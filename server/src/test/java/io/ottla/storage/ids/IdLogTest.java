@@ -21,10 +21,12 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests an id log on real files, which its index maps into memory. */
+@Tag("merge")
 class IdLogTest {
   private static final long NOW_MS = 1_800_000_000_000L;
 

@@ -17,6 +17,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * 0 has nine records, and partition 1 has three. A value encodes its position: 102 is partition 1,
  * offset 2.
  */
+@Tag("merge")
 class FetchAheadTest {
   private static final String POLL = "GET /events";
   private static final String COMMIT = "POST /offset";
