@@ -63,7 +63,6 @@
     <surefire.version>3.7.0</surefire.version>
     <junit.version>6.1.3</junit.version>
     <scalar.version>0.6.60</scalar.version>
-    <uplot.version>1.6.30</uplot.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <assertj.version>3.27.7</assertj.version>
     <bytebuddy.version>1.18.18</bytebuddy.version>

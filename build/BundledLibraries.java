@@ -71,12 +71,6 @@ public final class BundledLibraries {
 
     JsonMapper mapper = JsonMapper.shared();
     JsonNode bom = mapper.readTree(Path.of(arguments[0]));
-    for (JsonNode component : bom.get("components")) {
-      // Advisories name a JavaScript library by its npm package, and not by its WebJar.
-      String purl = component.get("purl").asString();
-      ((ObjectNode) component)
-          .put("purl", purl.replaceFirst("maven/org\\.webjars\\.npm/([^?]+).*", "npm/$1"));
-    }
     bom.withArrayProperty("components").addAll(libraries.components.values());
     mapper.writerWithDefaultPrettyPrinter().writeValue(Path.of(arguments[1]), bom);
   }

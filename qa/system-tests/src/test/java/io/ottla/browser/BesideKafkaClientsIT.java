@@ -227,7 +227,7 @@ class BesideKafkaClientsIT {
     }
 
     assertThat(PAGES.stream().map(view -> view.split("/", -1)[0]))
-        .containsAll(find("console/src/main/resources/io/ottla/console/app.js", "case '(\\w*)':"));
+        .containsAll(find("console/src/main/js/app.js", "case '(\\w*)':"));
   }
 
   private static void openAndCheck(String view) {

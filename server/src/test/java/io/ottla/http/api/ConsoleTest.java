@@ -35,7 +35,7 @@ class ConsoleTest {
 
   private static final String BROWSER_ACCEPT = "text/html,application/xhtml+xml,*/*;q=0.8";
   private static final Pattern ASSET_REFERENCE =
-      Pattern.compile("(?:src|href)=\"console/([^\"]+)\"|(?:from|import) ?\\(?'\\./([^']+)'");
+      Pattern.compile("(?:src|href)=\"console/([^\"]+)\"");
   private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
   @AfterAll
@@ -64,15 +64,12 @@ class ConsoleTest {
     }
 
     assertThat(loaded)
-        .containsExactlyInAnyOrder("index.html", "bundle.js", "bundle.css", "logo.svg");
+        .containsExactlyInAnyOrder(
+            "index.html", "bundle.js", "uPlot.min.css", "theme.css", "app.css", "logo.svg");
   }
 
   private static Set<String> referencedAssets(String text) {
-    return ASSET_REFERENCE
-        .matcher(text)
-        .results()
-        .map(match -> match.group(1) == null ? match.group(2) : match.group(1))
-        .collect(toSet());
+    return ASSET_REFERENCE.matcher(text).results().map(match -> match.group(1)).collect(toSet());
   }
 
   @Test

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory copy of the console's files. Every class path resource in the directory of {@code
- * index.html} is loaded, so there is no file list to maintain. Scripts and style sheets are served
- * as a {@link Bundle}. Immutable.
+ * index.html} is loaded, so there is no file list to maintain. Immutable.
  */
 public final class ConsoleFiles {
   private static final String INDEX_PAGE = "index.html";
@@ -38,7 +37,7 @@ public final class ConsoleFiles {
 
   private ConsoleFiles(Map<String, byte[]> contents) {
     Map<String, PageFile> filesByName = new HashMap<>();
-    Bundle.of(contents).forEach((name, bytes) -> filesByName.put(name, PageFile.of(name, bytes)));
+    contents.forEach((name, bytes) -> filesByName.put(name, PageFile.of(name, bytes)));
     this.files = Map.copyOf(filesByName);
     this.indexPage = new String(Objects.requireNonNull(contents.get(INDEX_PAGE)), UTF_8);
   }

@@ -38,10 +38,10 @@ public final class GetConsole implements RequestHandler {
 
   private static String toHtml(ConsoleClient client) {
     Escaper html = HtmlEscapers.htmlEscaper();
-    return ("<script id=\"oidc-settings\" src=\"console/%s\" data-issuer=\"%s\""
+    return ("<script id=\"oidc-settings\" src=\"console/oidc-client-ts.min.js\""
+            + " data-issuer=\"%s\""
             + " data-client-id=\"%s\" data-scope=\"%s\" data-audience=\"%s\" defer></script>\n")
         .formatted(
-            Bundle.OIDC_LIBRARY,
             html.escape(client.issuer()),
             html.escape(client.id()),
             html.escape(client.scope()),

@@ -1,8 +1,12 @@
-/** Time series charts. The bundle provides the chart library as the global `uPlot`. */
+/** Time series charts. */
 
+import library from '../vendor/uplot-1.6.32/uPlot.esm.js';
 import { time } from './format.js';
 import { h, useEffect, useLayoutEffect, useRef, useState } from './preact.js';
 import { isInUtc } from './route.js';
+
+/** @type {?} */
+const uPlot = library;
 
 const COLOURS = ['--first', '--second'];
 const LINES_PIXELS = 150;

@@ -1,7 +1,7 @@
 /** Shared UI components. */
 
 import { age, capitalize, msSince, timeToSecond } from './format.js';
-import { h, useEffect, useId, useRef, useState } from './preact.js';
+import { h, useEffect, useId, useLayoutEffect, useRef, useState } from './preact.js';
 import { link, updateQuery, useRoute } from './route.js';
 
 /** True until the first view is mounted. On page load, focus stays at the top of the page instead of moving to the heading. */
@@ -147,7 +147,8 @@ export function Dialog({ title, onClose, isWide, children }) {
   const element = useRef(null);
   const isUnmounted = useRef(false);
   const id = useId();
-  useEffect(() => {
+  // The cleanup of any other effect runs only after the dialog has been removed.
+  useLayoutEffect(() => {
     const dialog = element.current;
     dialog.showModal();
     dialog.querySelector('input, select, textarea')?.focus();
