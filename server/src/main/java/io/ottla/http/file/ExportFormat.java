@@ -1,23 +1,21 @@
 package io.ottla.http.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
-import de.siegmar.fastcsv.writer.CsvWriter;
-import de.siegmar.fastcsv.writer.QuoteStrategies;
+import com.google.common.base.CharMatcher;
+import com.google.common.primitives.Bytes;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.JsonScanner.ScanResult;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ServiceException;
-import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +29,15 @@ public sealed interface ExportFormat {
 
   /** Returns the record for the JSON of an event. */
   byte[] format(byte[] event);
+
+  /**
+   * Returns the last line of a file that was cut short. It is not UTF-8, because DuckDB takes an
+   * unclosed quote in a small file for another dialect. Without quotes, it completes no record.
+   */
+  static byte[] incompleteNotice(String reason) {
+    byte[] text = ("The export is incomplete: " + reason.replace('"', '\'') + "\n").getBytes(UTF_8);
+    return Bytes.concat(new byte[] {'\n', (byte) 0xff}, text);
+  }
 
   /** One event per line. A value that is valid JSON is a {@code value}, whatever its layout. */
   final class Ndjson implements ExportFormat {
@@ -70,29 +77,49 @@ public sealed interface ExportFormat {
 
     private static final int MAX_COLUMNS = 256;
 
+    private static final String SIGNED_NUMBER = "[-+]\\d++(\\.\\d++)?([eE][-+]?\\d++)?";
+    private static final String INVISIBLE = "\\s\\h\\p{Cc}\\p{Cf}";
+    private static final String OPERATOR = "[-+=@\uff0d\uff0b\uff1d\uff20]";
+
     /**
-     * Text that a spreadsheet may evaluate (OWASP's CSV injection). A signed number is harmless.
+     * A cell that a spreadsheet may evaluate (OWASP's CSV injection). A signed number is harmless.
      */
     private static final Pattern FORMULA =
         Pattern.compile(
-            "(?![-+]\\d++(\\.\\d++)?([eE][-+]?\\d++)?\\z)([\\t\\r]|[\\s\\h\\p{Cc}\\p{Cf}]*+[-+=@\uff0d\uff0b\uff1d\uff20])");
+            "(?!%s\\z)([\\t\\r]|[%s]*+%s)".formatted(SIGNED_NUMBER, INVISIBLE, OPERATOR));
 
-    private static final int ROW_CHARS = 512;
-    private static final CsvWriter.CsvWriterBuilder WRITER =
-        CsvWriter.builder()
-            .bufferSize(ROW_CHARS)
-            .autoFlush(true)
-            .quoteStrategy(QuoteStrategies.ALWAYS);
+    /**
+     * A break within a cell, before such text. A spreadsheet that splits at semicolons or tabs
+     * overlooks the cell's quotes, and begins another cell there.
+     */
+    private static final Pattern BREAK_BEFORE_FORMULA =
+        Pattern.compile(
+            "[;\\t\\r\\n](?!\\h*+%s([;\\t\\r\\n]|\\z))(?=[%s\"&&[^\\t\\r\\n]]*+%s)"
+                .formatted(SIGNED_NUMBER, INVISIBLE, OPERATOR));
+
+    private static final CharMatcher JSON_LAYOUT = CharMatcher.anyOf("\t\r\n");
     private static final Ndjson NDJSON = new Ndjson();
 
+    /** The last three replace a key, a value or headers that JSON cannot hold. */
+    private static final List<String> FIELDS =
+        List.of((EVENT_COLUMNS + ",key_base64,value_base64,header_list").split(",", -1));
+
+    private static final List<KeyPointer> FIELD_POINTERS =
+        FIELDS.stream().map(name -> KeyPointer.parse("", "/" + name)).toList();
+    private static final int KEY = FIELDS.indexOf("key");
+    private static final int VALUE = FIELDS.indexOf("value");
+    private static final int HEADERS = FIELDS.indexOf("headers");
+    private static final int TO_REPLACEMENT = FIELDS.indexOf("key_base64") - KEY;
+
     private final List<Column> columns = new ArrayList<>();
+    private final List<KeyPointer> valuePointers = new ArrayList<>();
 
     /**
      * A column.
      *
-     * @param pointer locates it in the value; null for a field of the event
+     * @param index its position among the pointers into the value, or else in {@link #FIELDS}
      */
-    private record Column(String name, @Nullable KeyPointer pointer) {}
+    private record Column(String name, boolean isOfValue, int index) {}
 
     /**
      * Creates a format.
@@ -118,57 +145,51 @@ public sealed interface ExportFormat {
           throw ServiceException.invalid(
               "columns", "\"columns\" must not list a field and one within it.");
         }
-        this.columns.add(
-            isOfValue
-                ? new Column(name.substring(1), KeyPointer.parse("columns", name))
-                : new Column(name, null));
+        if (isOfValue) {
+          this.columns.add(new Column(name.substring(1), true, valuePointers.size()));
+          valuePointers.add(KeyPointer.parse("columns", name));
+        } else {
+          this.columns.add(new Column(name, false, FIELDS.indexOf(name)));
+        }
       }
     }
 
     @Override
     public byte[] header() {
-      return row(Column::name);
+      var row = new JsonBuffer(0);
+      columns.forEach(column -> writeText(row, column.name()));
+      return row.toByteArray();
     }
 
     @Override
     public byte[] format(byte[] event) {
-      Map<String, ByteBuffer> stored = KeyPointer.members(event, 0);
-      byte[] json = stored.containsKey("value_base64") ? NDJSON.format(event) : event;
-      Map<String, ByteBuffer> fields =
-          stored.containsKey("value_base64") ? KeyPointer.members(json, 0) : stored;
-      ByteBuffer value = fields.get("value");
-      Map<String, ByteBuffer> members =
-          value == null || columns.stream().allMatch(column -> column.pointer() == null)
-              ? Map.of()
-              : KeyPointer.members(json, value.position());
-      return row(column -> {
-        if (column.pointer() == null) {
-          return eventCell(column.name(), fields);
-        }
-        // Each evaluation of a pointer scans the value again.
-        boolean isPlainName = column.name().indexOf('/') < 0 && column.name().indexOf('~') < 0;
-        return value == null || (isPlainName && !members.isEmpty())
-            ? cell(members.get(column.name()))
-            : cell(column.pointer().locate(json, value.position(), value.limit()));
-      });
-    }
-
-    /** An event has other fields for a key, value or headers that JSON cannot hold. */
-    private static String eventCell(String name, Map<String, ByteBuffer> fields) {
-      ByteBuffer field = fields.get(name);
-      if (field != null) {
-        return cell(field);
+      byte[] json = event;
+      @Nullable ByteBuffer[] fields = KeyPointer.locateAll(FIELD_POINTERS, json, 0, json.length);
+      if (fields[VALUE] == null) {
+        json = NDJSON.format(event);
+        fields = KeyPointer.locateAll(FIELD_POINTERS, json, 0, json.length);
       }
-      return name.equals("headers")
-          ? cell(fields.get("header_list"))
-          : decode(cell(fields.get(name + "_base64")));
+      ByteBuffer value = fields[VALUE];
+      @Nullable ByteBuffer[] members =
+          value == null || valuePointers.isEmpty()
+              ? new ByteBuffer[valuePointers.size()]
+              : KeyPointer.locateAll(valuePointers, json, value.position(), value.limit());
+      var row = new JsonBuffer(json.length + json.length / 8);
+      for (Column column : columns) {
+        ByteBuffer field = (column.isOfValue() ? members : fields)[column.index()];
+        if (field != null || column.isOfValue()) {
+          writeJson(row, json, field);
+        } else if (column.index() == HEADERS) {
+          writeJson(row, json, fields[HEADERS + TO_REPLACEMENT]);
+        } else {
+          writeText(row, decode(requireNonNull(fields[column.index() + TO_REPLACEMENT])));
+        }
+      }
+      return row.toByteArray();
     }
 
-    private static String cell(@Nullable ByteBuffer json) {
-      return json == null || json.get(json.position()) == 'n' ? "" : KeyPointer.textOf(json);
-    }
-
-    private static String decode(String base64) {
+    private static String decode(ByteBuffer field) {
+      String base64 = KeyPointer.textOf(field);
       byte[] bytes = Base64.getDecoder().decode(base64);
       String text = new String(bytes, UTF_8);
       return Utf8.isValid(bytes, 0, bytes.length) && text.indexOf('\0') < 0
@@ -176,17 +197,51 @@ public sealed interface ExportFormat {
           : "base64:" + base64;
     }
 
-    private static String withoutFormula(String cell) {
-      boolean isPlain = cell.isEmpty() || Character.isLetterOrDigit(cell.charAt(0));
-      return isPlain || !FORMULA.matcher(cell).lookingAt() ? cell : "'" + cell;
+    private static void writeJson(JsonBuffer row, byte[] json, @Nullable ByteBuffer field) {
+      if (field == null || json[field.position()] == 'n') {
+        writeCell(row, json, 0, 0);
+        return;
+      }
+      int quotes = json[field.position()] == '"' ? 1 : 0;
+      int from = field.position() + quotes;
+      int to = field.limit() - quotes;
+      if (isPlain(json, from, to, quotes == 1)) {
+        writeCell(row, json, from, to);
+      } else {
+        String text = KeyPointer.textOf(field);
+        writeText(row, quotes == 1 ? text : JSON_LAYOUT.replaceFrom(text, ' '));
+      }
     }
 
-    private byte[] row(Function<Column, String> toCell) {
-      var text = new StringWriter(ROW_CHARS);
-      var row = WRITER.build(text).writeRecord();
-      columns.forEach(column -> row.writeField(withoutFormula(toCell.apply(column))));
-      row.endRecord();
-      return text.toString().stripTrailing().getBytes(UTF_8);
+    /** Returns true only if the bytes are their own text, and cannot contain a formula. */
+    private static boolean isPlain(byte[] json, int from, int to, boolean isString) {
+      for (int i = from; i < to; i++) {
+        byte b = json[i];
+        if (b == ';' || (b >= 0 && b < ' ') || (b == '\\' && isString)) {
+          return false;
+        }
+      }
+      byte first = json[from];
+      return !isString || (first > ' ' && "-+=@\177".indexOf(first) < 0);
+    }
+
+    private static void writeText(JsonBuffer row, String text) {
+      String rest = BREAK_BEFORE_FORMULA.matcher(text).replaceAll("$0'");
+      byte[] utf8 = ((FORMULA.matcher(text).lookingAt() ? "'" : "") + rest).getBytes(UTF_8);
+      writeCell(row, utf8, 0, utf8.length);
+    }
+
+    /** Quotes every cell, so that a row without its last byte is malformed. */
+    private static void writeCell(JsonBuffer row, byte[] utf8, int from, int to) {
+      row.raw(row.lengthBytes() == 0 ? "\"" : ",\"");
+      int start = from;
+      for (int i = from; i < to; i++) {
+        if (utf8[i] == '"') {
+          row.raw(utf8, start, i + 1);
+          start = i; // doubles the quote
+        }
+      }
+      row.raw(utf8, start, to).raw('"');
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.ottla.http.json;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import static io.ottla.http.json.Ascii.HIGH_BITS;
+import static io.ottla.http.json.Ascii.LONGS;
+import static io.ottla.http.json.Ascii.ONES;
 
 /**
  * Validates that bytes are exactly one JSON value in UTF-8 (RFC 8259). Applies the same rules as
@@ -10,10 +10,6 @@ import java.nio.ByteOrder;
  * validated, so this scan is a significant part of the cost of a read. Not thread-safe.
  */
 public final class JsonScanner {
-  private static final VarHandle LONGS =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final long ONES = 0x0101010101010101L;
-  private static final long HIGH_BITS = 0x8080808080808080L;
   private static final int NOT_JSON = -1;
   private static final long[] NO_LEVELS = {};
 

@@ -5,9 +5,7 @@ import io.ottla.platform.result.ServiceException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonPointer;
@@ -78,7 +76,7 @@ public final class KeyPointer {
    *     to a string or number
    */
   public @Nullable ByteBuffer extractKey(byte[] bytes, int from, int to, boolean keyOptional) {
-    int position = find(bytes, from);
+    int position = find(bytes, from, 0);
     if (position == NOT_FOUND) {
       if (keyOptional) {
         return null;
@@ -118,28 +116,45 @@ public final class KeyPointer {
    * value {@code bytes[from, to)} has none.
    */
   public @Nullable ByteBuffer locate(byte[] bytes, int from, int to) {
-    int position = find(bytes, from);
-    return position == NOT_FOUND
-        ? null
-        : ByteBuffer.wrap(bytes, position, Math.min(to, skipValue(bytes, position)) - position);
+    return rangeAt(bytes, find(bytes, from, 0), to);
   }
 
-  /** Locates all members of the object at {@code from} in one pass. Other valid JSON has none. */
-  public static Map<String, ByteBuffer> members(byte[] bytes, int from) {
-    Map<String, ByteBuffer> members = new HashMap<>();
-    int position = Json.skipWhitespace(bytes, from + 1, bytes.length);
+  /** Like {@link #locate} for each pointer, but scans an object once. No pointer may be empty. */
+  public static @Nullable ByteBuffer[] locateAll(
+      List<KeyPointer> pointers, byte[] bytes, int from, int to) {
+    @Nullable ByteBuffer[] found = new ByteBuffer[pointers.size()];
+    int position = Json.skipWhitespace(bytes, from + 1, to);
     while (bytes[from] == '{' && bytes[position] != '}') {
       int nameTo = skipString(bytes, position);
-      int valueFrom =
-          Json.skipWhitespace(
-              bytes, Json.skipWhitespace(bytes, nameTo, bytes.length) + 1, bytes.length);
+      int valueFrom = Json.skipWhitespace(bytes, Json.skipWhitespace(bytes, nameTo, to) + 1, to);
       int valueTo = skipValue(bytes, valueFrom);
-      members.putIfAbsent(
-          textOf(ByteBuffer.wrap(bytes, position, nameTo - position)),
-          ByteBuffer.wrap(bytes, valueFrom, valueTo - valueFrom));
+      boolean isEscaped = Ascii.indexOf(bytes, position, nameTo, (byte) '\\') < nameTo;
+      for (int i = 0; i < found.length; i++) {
+        PathStep step = pointers.get(i).steps.getFirst();
+        if ((isEscaped || step.utf8().length == nameTo - position - 2)
+            && found[i] == null
+            && nameMatches(bytes, position + 1, nameTo - 1, step)) {
+          found[i] = Ascii.slice(bytes, valueFrom, valueTo);
+        }
+      }
       position = skipSeparator(bytes, valueTo);
     }
-    return members;
+    for (int i = 0; i < found.length; i++) {
+      KeyPointer pointer = pointers.get(i);
+      ByteBuffer member = found[i];
+      if (bytes[from] == '[') {
+        found[i] = pointer.locate(bytes, from, to);
+      } else if (member != null && pointer.steps.size() > 1) {
+        found[i] = rangeAt(bytes, pointer.find(bytes, member.position(), 1), to);
+      }
+    }
+    return found;
+  }
+
+  private static @Nullable ByteBuffer rangeAt(byte[] bytes, int position, int to) {
+    return position == NOT_FOUND
+        ? null
+        : Ascii.slice(bytes, position, Math.min(to, skipValue(bytes, position)));
   }
 
   /** Returns the content of a string that {@link #locate} has found, or other JSON as written. */
@@ -162,12 +177,12 @@ public final class KeyPointer {
   }
 
   /**
-   * Resolves the pointer in the valid JSON value that starts at {@code from}. Returns the position
-   * of the referenced value, or -1 if it does not exist.
+   * Resolves the pointer, from one of its steps on, in the valid JSON value that starts at {@code
+   * from}. Returns the position of the referenced value, or -1 if it does not exist.
    */
-  private int find(byte[] bytes, int from) {
+  private int find(byte[] bytes, int from, int firstStep) {
     int position = from;
-    for (int i = 0; i < steps.size() && position != NOT_FOUND; i++) {
+    for (int i = firstStep; i < steps.size() && position != NOT_FOUND; i++) {
       position =
           switch (bytes[position]) {
             case '{' -> findMember(bytes, position, steps.get(i));

@@ -102,6 +102,46 @@ class ExportTest {
   }
 
   @Test
+  void noCellHasAFormulaAfterAnotherSeparator() {
+    create(
+        "split",
+        1,
+        Stream.of(
+            "{'value':'a;=1+1;b'}",
+            "{'value':'a\\n @A1\\t+A1'}",
+            "{'value':'a;\\'=1+1'}",
+            "{'value':{'a':'x;-2+3','b':[\t-1]}}",
+            "{'value':'1;-2;+3.5; b'}"));
+
+    assertThat(api.get("/export?topic=split&format=csv&columns=value").text())
+        .isEqualTo(
+            """
+            "value"
+            "a;'=1+1;b"
+            "a
+            ' @A1\t'+A1"
+            "a;'""=1+1"
+            "{""a"":""x;'-2+3"",""b"":[ -1]}"
+            "1;-2;+3.5; b"
+            """);
+  }
+
+  @Test
+  void pointersSelectTheFirstMemberOfTheirNameAtAnyDepth() {
+    create(
+        "pointers",
+        1,
+        Stream.of(
+            "{'value':{ '\\u0061' : {'x':1} , 'a':{'y':2},'0':'é\\\\'}}",
+            "{'value':[7]}",
+            "{'value':5}"));
+
+    assertThat(export("topic=pointers&format=csv&columns=/a/x,/a/y,/0"))
+        .map(row -> row.replace('"', '\''))
+        .containsExactly("'a/x','a/y','0'", "'1','','é\\'", "'','','7'", "'','',''");
+  }
+
+  @Test
   void invisibleCharactersDoNotHideAFormula() {
     create(
         "hidden",

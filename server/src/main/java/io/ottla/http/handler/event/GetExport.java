@@ -1,14 +1,11 @@
 package io.ottla.http.handler.event;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.http.codec.Fields;
 import io.ottla.http.file.ExportFormat;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
 import io.ottla.http.wire.response.ContentTypes;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
@@ -96,39 +93,33 @@ public final class GetExport {
    * range. A file that was cut short is therefore malformed, even if a proxy or the client has
    * ignored that the response was aborted.
    */
-  static final class Body implements StreamBody {
+  static final class Body extends EventStreamBody {
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
-    private final EventStream events;
     private final ExportFormat format;
     private byte[] withheld = {};
     private boolean isComplete;
-    private volatile boolean ended;
 
     Body(EventStream events, ExportFormat format) {
-      this.events = events;
+      super(events);
       this.format = format;
     }
 
     @Override
     public void writeTo(StreamOutput out) throws IOException, InterruptedException {
+      byte[] ending;
       try {
         write(format.header(), out);
-        while (!ended && !events.isComplete()) {
+        while (hasMore()) {
           write(events.next(MAX_WAIT), out);
           out.flush();
         }
-        if (events.isComplete()) {
-          out.write(withheld, 0, withheld.length);
-          isComplete = true;
-        }
+        isComplete = events.isComplete();
+        ending = isComplete ? withheld : ExportFormat.incompleteNotice("the server has ended it");
       } catch (ServiceException e) {
-        // Without quotes, this cannot complete the last record.
-        byte[] notice =
-            ("\nThe export is incomplete: " + e.getMessage().replace('"', '\'') + "\n")
-                .getBytes(UTF_8);
-        out.write(notice, 0, notice.length);
+        ending = ExportFormat.incompleteNotice(e.getMessage());
       }
+      out.write(ending, 0, ending.length);
       out.flush();
     }
 
@@ -160,17 +151,6 @@ public final class GetExport {
     @Override
     public boolean isComplete() {
       return isComplete;
-    }
-
-    @Override
-    public void end() {
-      ended = true;
-      events.cancel();
-    }
-
-    @Override
-    public void close() {
-      events.close();
     }
   }
 }

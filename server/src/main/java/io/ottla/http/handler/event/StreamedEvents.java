@@ -1,7 +1,6 @@
 package io.ottla.http.handler.event;
 
 import io.ottla.http.problem.Problem;
-import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.stream.EventStream;
@@ -9,16 +8,15 @@ import java.io.IOException;
 import java.time.Duration;
 
 /** Writes an event stream as a response body. */
-final class StreamedEvents implements StreamBody {
+final class StreamedEvents extends EventStreamBody {
   /** The maximum time between two writes to the client. */
   private static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(10);
 
-  private final EventStream events;
   private final StreamFormat format;
-  private volatile boolean ended;
+  private boolean hasFailed;
 
   StreamedEvents(EventStream events, StreamFormat format) {
-    this.events = events;
+    super(events);
     this.format = format;
   }
 
@@ -27,7 +25,7 @@ final class StreamedEvents implements StreamBody {
     events.attachReader(out);
     // Send the first chunk immediately, even if it only contains the start position.
     Duration maxWait = Duration.ZERO;
-    while (!ended && !isComplete()) {
+    while (!hasFailed && hasMore()) {
       bufferNextChunk(out, maxWait);
       // The chunk is no longer referenced, so a blocked flush retains only the buffered bytes.
       out.flush();
@@ -44,23 +42,12 @@ final class StreamedEvents implements StreamBody {
       if (!e.error().requiresForwarding()) {
         format.write(Problem.of(e.error()), out);
       }
-      ended = true;
+      hasFailed = true;
     }
   }
 
   @Override
   public boolean isComplete() {
     return events.isComplete();
-  }
-
-  @Override
-  public void end() {
-    ended = true;
-    events.cancel();
-  }
-
-  @Override
-  public void close() {
-    events.close();
   }
 }

@@ -21,6 +21,9 @@ import org.junit.jupiter.api.Test;
 class GetExportTest {
   private static final ExportFormat CSV = new ExportFormat.Csv("key");
 
+  /** What a decoder makes of a byte that is not UTF-8. */
+  private static final String NOT_UTF_8 = "\ufffd";
+
   /** A range that is complete after one chunk. */
   private static final class OneChunk implements EventStream {
     private final Supplier<List<Skipped>> gaps;
@@ -68,7 +71,8 @@ class GetExportTest {
     stopped.end();
 
     assertThat(StreamBodyCapture.capture(whole)).isEqualTo("\"key\"\n");
-    assertThat(StreamBodyCapture.capture(stopped)).isEqualTo("\"key");
+    assertThat(StreamBodyCapture.capture(stopped))
+        .startsWith("\"key\n" + NOT_UTF_8 + "The export is incomplete");
     assertThat(whole.isComplete()).isTrue();
     assertThat(stopped.isComplete()).isFalse();
   }
@@ -80,7 +84,10 @@ class GetExportTest {
             new OneChunk(() -> List.of(new Skipped(new NamedPartition("t", 0), 0, 5))), CSV);
 
     assertThat(StreamBodyCapture.capture(body))
-        .isEqualTo("\"key\nThe export is incomplete: events were deleted before they were read\n");
+        .isEqualTo(
+            "\"key\n"
+                + NOT_UTF_8
+                + "The export is incomplete: events were deleted before they were read\n");
     assertThat(body.isComplete()).isFalse();
   }
 
