@@ -40,10 +40,11 @@ public final class CsvRecords extends FileRecords {
   private final Map<String, FieldType> schemaTypes;
   private final Iterator<CsvRecord> rows;
   private final List<Column> columns = new ArrayList<>();
+  private final JsonBuffer out = new JsonBuffer(512);
   private List<String> header = List.of();
   private List<String> cells = List.of();
 
-  /** A column, with the JSON that precedes its cells. */
+  /** A column, with the comma and the name that precede its cells in JSON. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Column(String name, FieldType type, byte[] prefix) {}
 
@@ -117,8 +118,7 @@ public final class CsvRecords extends FileRecords {
       line = row.getStartingLineNumber();
       cells = row.getFields();
       // Concatenated files repeat their header.
-      if (!cells.stream().allMatch(String::isBlank)
-          && !(cells.size() > 1 && cells.equals(header))) {
+      if (hasContent() && !(cells.size() > 1 && cells.equals(header))) {
         if (!columns.isEmpty()) {
           return true;
         }
@@ -126,6 +126,10 @@ public final class CsvRecords extends FileRecords {
       }
     }
     return false;
+  }
+
+  private boolean hasContent() {
+    return !cells.getFirst().isBlank() || !cells.stream().allMatch(String::isBlank);
   }
 
   /** Rejects a header in which another separator is at least as frequent. */
@@ -163,7 +167,8 @@ public final class CsvRecords extends FileRecords {
       }
       FieldType type =
           options.types().getOrDefault(name, schemaTypes.getOrDefault(name, FieldType.TEXT));
-      columns.add(new Column(name, type, new JsonBuffer(0).string(name).raw(':').toByteArray()));
+      columns.add(
+          new Column(name, type, new JsonBuffer(0).raw(',').string(name).raw(':').toByteArray()));
     }
     for (String name : options.types().keySet()) {
       if (!names.contains(name)) {
@@ -186,7 +191,14 @@ public final class CsvRecords extends FileRecords {
       throw invalid(
           "The row has %s cells, but the header has %s.".formatted(cells.size(), columns.size()));
     }
-    JsonBuffer out = new JsonBuffer(512).raw('{');
+    // With one column, a repeated header is as likely as a cell that equals it.
+    if (cells.equals(header) && options.types().isEmpty()) {
+      throw invalid(
+          "The row repeats the header. Remove it, or if it is data, set \"types\" to '%s:text'."
+              .formatted(columns.getFirst().name()));
+    }
+    out.truncateTo(0);
+    out.raw('{');
     for (int i = 0; i < cells.size(); i++) {
       Column column = columns.get(i);
       String cell = cells.get(i);
@@ -194,15 +206,15 @@ public final class CsvRecords extends FileRecords {
         throw invalid("Column " + (i + 1) + " has content, but no name in the header.");
       }
       if (!column.name().isEmpty() && (column.type() == FieldType.TEXT || !cell.isBlank())) {
-        out.raw(out.lengthBytes() > 1 ? "," : "").raw(column.prefix(), 0, column.prefix().length);
-        write(out, column, cell);
+        out.raw(column.prefix(), out.lengthBytes() > 1 ? 0 : 1, column.prefix().length);
+        write(column, cell);
       }
     }
     return out.raw('}').toByteArray();
   }
 
   /** Writes a typed cell as it stands, so that no number is rounded. */
-  private static void write(JsonBuffer out, Column column, String cell) {
+  private void write(Column column, String cell) {
     if (column.type() == FieldType.TEXT) {
       out.string(cell);
       return;

@@ -2,6 +2,7 @@ package io.ottla.http.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
@@ -94,7 +95,7 @@ public abstract sealed class FileRecords permits CsvRecords, JsonRecords {
   private static final class LineFeed extends InputStream {
     private final InputStream in;
     private final LongConsumer onRecordBytes;
-    private final byte[] buffer = new byte[16 * 1024];
+    private final byte[] buffer = new byte[32 * 1024];
     private int position;
     private int limit;
     private long line;
@@ -116,10 +117,7 @@ public abstract sealed class FileRecords permits CsvRecords, JsonRecords {
       }
       line = nextLine;
       int end = Math.min(limit, position + length);
-      int lineEnd = position;
-      while (lineEnd < end && buffer[lineEnd] != '\n') {
-        lineEnd++;
-      }
+      int lineEnd = Ascii.indexOf(buffer, position, end, (byte) '\n');
       nextLine += lineEnd < end ? 1 : 0;
       int count = Math.min(lineEnd + 1, end) - position;
       System.arraycopy(buffer, position, target, offset, count);

@@ -1,5 +1,6 @@
 package io.ottla.service.produce;
 
+import com.google.common.collect.Iterables;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderQuery;
@@ -102,6 +103,9 @@ final class IdDedupSender {
     final Map<String, PendingEvent> byId = new HashMap<>();
     final List<PendingEvent> unsent = new ArrayList<>();
     @Nullable Failed failure;
+
+    /** The event whose id has caused the failure, if one has. */
+    @Nullable PendingEvent rejected;
 
     PartitionEvents(int number) {
       this.number = number;
@@ -227,6 +231,7 @@ final class IdDedupSender {
       boolean isRetry = pending.fingerprint.isRetryOf(original);
       pending.partition.failure =
           new Failed(pending.partition.number, errors.jobLost(id, original.jobLoss(), isRetry));
+      pending.partition.rejected = pending;
       return;
     }
     failIfIdReused(pending, original.checksum());
@@ -272,7 +277,16 @@ final class IdDedupSender {
     if (pending.fingerprint.checksum() != originalChecksum && partition.failure == null) {
       String id = Objects.requireNonNull(pending.event.id());
       partition.failure = new Failed(partition.number, errors.idReused(id, partition.number));
+      partition.rejected = pending;
     }
+  }
+
+  /**
+   * Returns the position of the first event that has failed its partition because of its id, or -1.
+   * An earlier one may be rejected too if it is sent again.
+   */
+  int firstRejected() {
+    return Iterables.indexOf(events, pending -> pending.partition.rejected == pending);
   }
 
   /**

@@ -99,7 +99,9 @@ public interface ProduceStream {
    * @param events one or more events from {@link #applySchemas}; up to about 1 MiB in total, or a
    *     single larger event
    * @return empty on success, or an error that terminates the stream. Its {@code may_be_appended}
-   *     field indicates whether any unacknowledged event may have been appended
+   *     field indicates whether any unacknowledged event may have been appended. If it names the
+   *     line of a reused id, the earlier events are committed, and later ones in other partitions
+   *     may be
    */
   Optional<ServiceError> append(List<NumberedEvent> events);
 

@@ -6,6 +6,7 @@ import io.ottla.cluster.serving.append.Event;
 import io.ottla.cluster.serving.append.PartitionAppend;
 import io.ottla.cluster.serving.append.PartitionAppend.Condition;
 import io.ottla.content.schema.FieldType;
+import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
@@ -35,6 +36,7 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -127,7 +129,10 @@ final class TopicProduceStream implements ProduceStream {
     List<NumberedEvent> encoded = new ArrayList<>(valid.events().size());
     for (int i = 0; i < valid.length(); i++) {
       if (!valid.skipped().containsKey(i)) {
-        encoded.add(new NumberedEvent(events.get(i).line(), valid.events().get(encoded.size())));
+        NumberedEvent plain = events.get(i);
+        encoded.add(
+            new NumberedEvent(
+                plain.line(), valid.events().get(encoded.size()), plain.sourceLine()));
       }
     }
     return new ValidPrefix<>(encoded, valid.skipped(), valid.error());
@@ -204,7 +209,23 @@ final class TopicProduceStream implements ProduceStream {
       }
     }
     idWindowMs = LongStream.concat(idWindowMs.stream(), result.idWindowMs().stream()).min();
-    return result.error();
+    int rejected = sender.firstRejected();
+    Optional<ServiceError> error = result.error();
+    if (rejected < 0
+        || error.orElseThrow().mayHaveAppended()
+        || !(result.events().get(rejected)
+            instanceof EventResult.Failed(int _, ServiceError cause))) {
+      return error;
+    }
+    // An error that names a line promises that the earlier lines are committed.
+    List<NumberedEvent> earlier =
+        IntStream.range(0, rejected)
+            .filter(i -> result.events().get(i) instanceof EventResult.Failed)
+            .mapToObj(events::get)
+            .toList();
+    var line = new ErrorDetail.Line(events.get(rejected).sourceLine() + 1);
+    return (earlier.isEmpty() ? Optional.<ServiceError>empty() : appendWithIds(earlier))
+        .or(() -> Optional.of(cause.with(line)));
   }
 
   /** Adopts added partitions, because the old ones reject ids that an outdated count assigns. */

@@ -109,6 +109,35 @@ class ImportTest {
   }
 
   @Test
+  void aSingleColumnWithAGivenTypeMayContainItsName() {
+    upload(CSV, "types=word:text", "word\nword\n").ok(201);
+
+    assertThat(values()).containsExactly("{'word':'word'}");
+  }
+
+  @Test
+  void aReusedIdIsNamedByItsLineAndTheEarlierRecordsAreStored() {
+    upload(CSV, "id=/id", "id,n\n1,a\n").ok(201);
+
+    JsonNode ofStored =
+        upload(CSV, "id=/id", "id,n\n2,b\n\n1,x\n3,c\n3,x\n").problem(422, "id_reused");
+    JsonNode ofFile =
+        upload(JSON, "id=/id", "[{'id':4},\n{'id':4},\n{'id':4,\n'n':1}]")
+            .problem(422, "id_reused");
+    JsonNode ofArray =
+        api.post("/events?topic=" + topic, quote("[{'id':'5','value':5},{'id':'5','value':6}]"))
+            .problem(422, "id_reused");
+
+    assertThat(ofStored.get("line").asInt()).isEqualTo(4);
+    assertThat(ofStored.get("count").asInt()).isEqualTo(1);
+    assertThat(ofFile.get("line").asInt()).isEqualTo(3);
+    assertThat(ofFile.get("count").asInt()).isEqualTo(2);
+    assertThat(ofArray.get("index").asInt()).isEqualTo(1);
+    assertThat(values())
+        .containsExactly("{'id':'1','n':'a'}", "{'id':'2','n':'b'}", "{'id':4}", "5");
+  }
+
+  @Test
   void aGivenSeparatorIsTrustedIfItSplitsTheHeader() {
     upload(CSV, "separator=%3B", "last, first, title;age\nx;1\n").ok(201);
     upload(CSV, "separator=,", "a|b|c,d\nx,1\n").ok(201);
@@ -217,6 +246,7 @@ class ImportTest {
         arguments(CSV, "", "a\tb, c\td\n", 1, 0, "Set \"separator\" to 'tab'"),
         arguments(CSV, "", "'a';'b'\n", 1, 0, "\"separator\""),
         arguments(CSV, "", "a, b\n1, 2\n", 1, 0, "Set \"separator\" to ', '"),
+        arguments(CSV, "", "a\n1\n\ufeffa\n2\n", 3, 1, "repeats the header"),
         arguments(CSV, "", "a,a\n1,2\n", 1, 0, "distinct names"),
         arguments(CSV, "", "Sales,,\na,b,c\n", 2, 0, "no name in the header"),
         arguments(CSV, "", "a,b\n'1\n1',2\n3\n", 4, 1, "has 1 cells, but the header has 2"),

@@ -3,6 +3,7 @@ package io.ottla.http.handler.upload;
 import io.ottla.http.file.FileRecords;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.body.ByteSource;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
@@ -32,6 +33,9 @@ final class ConvertedBody implements ByteSource {
    * The request's other buffers, apart from two copies of the record: its events and its inflater.
    */
   private static final int OTHER_BYTES = 1 << 20;
+
+  /** The default limit of an event, and a margin for what the parser reads ahead. */
+  private static final int USUAL_RECORD_BYTES = (1 << 20) + PARSER_BYTES;
 
   private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(3);
 
@@ -63,15 +67,22 @@ final class ConvertedBody implements ByteSource {
     this.charge = charge;
   }
 
-  /** Grows the reservation to what the parser needs for a record of this size. */
-  static void reserve(MemoryReservation memory, long recordBytes) {
-    long bytes = PARSER_BYTES + RECORD_COPIES * recordBytes;
-    // Otherwise, the request would wait for its own memory, and its client would retry it forever.
-    long otherBytes = OTHER_BYTES + 2 * recordBytes;
-    if (memory.wouldExceedCapacity(bytes + otherBytes - memory.reservedBytes())) {
+  /**
+   * Grows the reservation to what the parser needs for a record of this size. A usual record is
+   * never too large: it is charged at most what the pool can spare, and the rest uses the heap's
+   * headroom.
+   */
+  static void reserve(MemoryReservation memory, MemoryPool pool, long recordBytes) {
+    long neededBytes = PARSER_BYTES + RECORD_COPIES * recordBytes;
+    // Beyond this, the request would wait for its own memory, and its client would retry it
+    // forever.
+    long spareBytes =
+        pool.limitBytes() - OTHER_BYTES - 2 * Math.max(recordBytes, USUAL_RECORD_BYTES);
+    if (neededBytes > spareBytes && recordBytes > USUAL_RECORD_BYTES) {
       throw new ServiceException(
           ErrorCode.RECORD_TOO_LARGE, "The record is too large, or lacks a closing quote.");
     }
+    long bytes = Math.min(neededBytes, spareBytes);
     if (!memory.ensureReserved(bytes, MEMORY_TIMEOUT)) {
       throw HttpErrors.OVERLOADED.exception();
     }

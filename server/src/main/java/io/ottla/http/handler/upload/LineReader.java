@@ -2,6 +2,7 @@ package io.ottla.http.handler.upload;
 
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.LineParser;
+import io.ottla.http.json.Ascii;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.body.ByteSource;
 import io.ottla.http.wire.body.StreamingRequestBody;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,16 +87,20 @@ final class LineReader implements Runnable {
   private List<NumberedEvent> parsedEvents = new ArrayList<>();
   private int parsedBytes;
 
-  /** Creates a reader for {@code body}. */
+  /**
+   * Creates a reader for {@code body}.
+   *
+   * @param conversion present if the body is not NDJSON
+   */
   LineReader(
       StreamingRequestBody body,
-      @Nullable ConvertedBody converted,
+      Optional<Function<ByteSource, ConvertedBody>> conversion,
       LineParser parser,
       SkippedLines skipped,
       UploadChunks chunks,
       MemoryReservation memory) {
     this.body = body;
-    this.converted = converted;
+    this.converted = conversion.map(convert -> convert.apply(this::readBody)).orElse(null);
     this.parser = parser;
     this.skipped = skipped;
     this.chunks = chunks;
@@ -127,14 +133,14 @@ final class LineReader implements Runnable {
   /** Reads the body. Returns the error that stopped the reader, or empty if there was none. */
   private Optional<ServiceError> readAll() throws InterruptedException {
     try {
-      ByteSource source = converted == null ? body : converted;
+      ByteSource source = converted == null ? this::readBody : converted;
       int bytesRead = 0;
       while (bytesRead >= 0 && !body.isAbandoned()) {
         bytesRead = source.read(buffer, limit, buffer.length - limit);
         limit += Math.max(0, bytesRead);
         parseLines();
-        flushEvents();
         if (limit == buffer.length) {
+          flushEvents();
           compactOrGrowBuffer();
         }
       }
@@ -145,6 +151,17 @@ final class LineReader implements Runnable {
     } catch (ServiceException e) {
       return Optional.of(e.error());
     }
+  }
+
+  /** Passes the parsed events on first, because the read may wait for the client. */
+  private int readBody(byte[] target, int from, int length) {
+    try {
+      flushEvents();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw HttpErrors.STOPPING.exception();
+    }
+    return body.read(target, from, length);
   }
 
   private void parseLines() throws InterruptedException {
@@ -167,15 +184,8 @@ final class LineReader implements Runnable {
   }
 
   private int findLineEnd() {
-    byte[] bytes = buffer;
-    int to = limit;
-    for (int i = scanPosition; i < to; i++) {
-      if (bytes[i] == '\n') {
-        return i;
-      }
-    }
-    scanPosition = to;
-    return -1;
+    scanPosition = Ascii.indexOf(buffer, scanPosition, limit, (byte) '\n');
+    return scanPosition < limit ? scanPosition : -1;
   }
 
   /** Parses the current line, which ends at {@code lineEnd} (exclusive). */

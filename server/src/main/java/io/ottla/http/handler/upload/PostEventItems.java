@@ -7,6 +7,7 @@ import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceStream;
@@ -71,8 +72,20 @@ public final class PostEventItems implements RequestHandler {
     }
     Optional<ServiceError> error = appendInChunks(valid.events(), stream).or(stream::finish);
     return error.isPresent()
-        ? UploadReply.failed(error.get(), stream.progress(), skipped)
+        ? UploadReply.failed(lineAsIndex(error.get()), stream.progress(), skipped)
         : UploadReply.committed(query.streamRequest().topic(), stream, skipped);
+  }
+
+  /** The stream takes the elements of an array for lines. */
+  private static ServiceError lineAsIndex(ServiceError error) {
+    List<ErrorDetail> attributes =
+        error.attributes().stream()
+            .map(each ->
+                each instanceof ErrorDetail.Line(long line)
+                    ? new ErrorDetail.Index((int) line - 1)
+                    : each)
+            .toList();
+    return new ServiceError(error.code(), error.detail(), error.mayBeAppended(), attributes);
   }
 
   /** Appends any number of events, in chunks of the size that the stream accepts. */

@@ -9,6 +9,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.StreamingRequestHandler;
+import io.ottla.http.wire.body.ByteSource;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
@@ -27,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /**
  * Handles {@code POST /import}, and {@code POST /events} with an NDJSON body: commits the events as
@@ -80,15 +83,17 @@ public final class PostEventLines implements StreamingRequestHandler {
       UploadChunks chunks = new UploadChunks(memory);
       var skipped = new SkippedLines(stream, query);
       LineParser parser = query.parser().andThen(stream::validate);
-      ConvertedBody converted =
+      LongConsumer reserve = bytes -> ConvertedBody.reserve(parserMemory, body.memory(), bytes);
+      Optional<Function<ByteSource, ConvertedBody>> conversion =
           query
               .format()
               .map(format ->
-                  format.open(
-                      body.asStream(), bytes -> ConvertedBody.reserve(parserMemory, bytes), stream))
-              .map(records -> new ConvertedBody(records, skipped::trySkip, body::charge))
-              .orElse(null);
-      body.readAsync(new LineReader(body, converted, parser, skipped, chunks, memory));
+                  source ->
+                      new ConvertedBody(
+                          format.open(source.asStream(), reserve, stream),
+                          skipped::trySkip,
+                          body::charge));
+      body.readAsync(new LineReader(body, conversion, parser, skipped, chunks, memory));
       return new Upload(query.streamRequest().topic(), stream, skipped, chunks, body).commit();
     }
   }

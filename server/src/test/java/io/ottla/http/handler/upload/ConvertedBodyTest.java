@@ -24,12 +24,23 @@ class ConvertedBodyTest {
       assertThatThrownBy(
               () -> {
                 for (long bytes = 0; bytes < 8 << 20; bytes += 8192) {
-                  ConvertedBody.reserve(memory, bytes);
+                  ConvertedBody.reserve(memory, pool, bytes);
                 }
               })
           .isInstanceOfSatisfying(
               ServiceException.class,
               e -> assertThat(e.code()).isEqualTo(ErrorCode.RECORD_TOO_LARGE));
+    }
+  }
+
+  @Test
+  void aRecordWithinTheDefaultLimitFitsTheSmallestPoolAndLeavesRoomForItsLine() {
+    var pool = new MemoryPool(6 << 20);
+
+    try (var memory = new MemoryReservation(pool)) {
+      ConvertedBody.reserve(memory, pool, 1 << 20);
+
+      assertThat(pool.tryReserve(3 << 20)).isTrue();
     }
   }
 
