@@ -1,7 +1,9 @@
 """The comparisons of `qa/checks/files`, which starts the server. Writes its files to the working directory."""
 
+import contextlib
 import csv
 import gzip
+import http.client
 import itertools
 import json
 import os
@@ -81,15 +83,31 @@ def check_exports(topic: str, sample: Path, rows: list[Row]) -> None:
         expect([{"n": 0}], query(f"select count(*) as n from (({exported}) except all (from '{sample}'))"), f"DuckDB's {exported}")
 
 
-def check_cut_short(name: str) -> None:
-    """A response that is cut short between two writes lacks the last byte of its last record."""
-    cut = Path(f"cut-{name}")
-    cut.write_bytes(Path(name).read_bytes()[:-2])
-    try:
-        pd.read_csv(cut) if cut.suffix == ".csv" else pd.read_json(cut, lines=True)
-    except ValueError:
-        return
-    sys.exit(f"pandas has accepted {cut}")
+def expect_rejected(file: Path, content: bytes) -> None:
+    file.write_bytes(content)
+    if subprocess.run(["duckdb", "-c", f"select count(*) from '{file}'"], check=False, capture_output=True).returncode == 0:
+        sys.exit(f"DuckDB has accepted {file}")
+    with contextlib.suppress(ValueError):
+        pd.read_csv(file) if file.suffix == ".csv" else pd.read_json(file, lines=True)
+        sys.exit(f"pandas has accepted {file}")
+
+
+def check_cut_short(extension: str) -> None:
+    """Stops the CLI, and deletes a topic, during an export that exceeds all buffers. It has few rows, because DuckDB is lenient with those."""
+    Path("cut.json").write_text(json.dumps(["x" * 10_000] * 5_000))
+    topic = import_file(Path("cut.json"), "http", "")
+    if extension == "csv":
+        with subprocess.Popen(["ottla", "consume", topic, "--csv"], stdout=subprocess.PIPE, bufsize=0) as cli:
+            start = cli.stdout.read(1) if cli.stdout else b""
+            cli.terminate()
+            expect_rejected(Path("cut-cli.csv"), start + cli.communicate()[0])
+    with urllib.request.urlopen(f"{URL}/export?topic={topic}&format={extension}") as response:
+        urllib.request.urlopen(urllib.request.Request(f"{URL}/topic/{topic}", method="DELETE")).close()
+        try:
+            response.read()
+            sys.exit("an export that was cut short has not been aborted")
+        except http.client.IncompleteRead as aborted:
+            expect_rejected(Path(f"cut-http.{extension}"), aborted.partial)
 
 
 def check_guide() -> None:
@@ -110,6 +128,8 @@ def check_guide() -> None:
 
 def main() -> None:
     check_guide()
+    check_cut_short("csv")
+    check_cut_short("ndjson")
     for sample in map(Path, sys.argv[1:]):
         rows: list[Row] = [json.loads(line) for line in sample.read_text().splitlines()]
         types = ",".join(f"{name}:number" for name, value in rows[0].items() if not isinstance(value, str))
@@ -117,8 +137,6 @@ def main() -> None:
             topic = import_file(file, tool, types)
             expect(rows, list(pd.read_json(f"{URL}/export?topic={topic}", lines=True, precise_float=True)["value"]), topic)
         check_exports(topic, sample, rows)
-        check_cut_short("out.ndjson")
-        check_cut_short("out.csv")
         print(f"{sample.name}: {len(rows)} rows went in as each format, and DuckDB and pandas have read them")
 
 

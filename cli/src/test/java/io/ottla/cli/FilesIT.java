@@ -171,6 +171,23 @@ class FilesIT {
   }
 
   @Test
+  void aReusedIdIsNamedByItsLine() throws IOException {
+    Result result = produce("a.csv", "id,n\n1,a\n2,a\n2,a\n\n2,b\n", "--id-pointer", "/id");
+
+    assertThat(result.err()).contains("3 events committed", "from line 6 on", "(id_reused)");
+  }
+
+  @Test
+  void anExportThatFailsIsMalformed() throws IOException {
+    produce("a.json", "[1]");
+
+    Result result = run(List.of("consume", topic, "--csv", "--partition", "99"));
+
+    assertThat(result.exitCode()).isNotZero();
+    assertThat(result.out()).contains("\n\ufffdThe export is incomplete");
+  }
+
+  @Test
   void skipCountsRecords() throws IOException {
     produce("a.json", "[1,2,3]", "--skip", "2");
 

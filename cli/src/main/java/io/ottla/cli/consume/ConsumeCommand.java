@@ -207,15 +207,28 @@ public final class ConsumeCommand extends ServerCommand {
       if (csv) {
         console().printLine(new String(export.header(), StandardCharsets.UTF_8));
       }
-      int exitCode;
-      if (keyBytes != null) {
-        exitCode = readKey(keyBytes, context, printer);
-      } else {
-        exitCode = group == null ? readTopic(context, printer) : readGroup(group, context, printer);
+      // A group commits what it has printed, so its next run continues the output.
+      if (!csv || follow || group != null || console().outIsTerminal()) {
+        return read(keyBytes, context, printer);
       }
-      printer.finish();
-      return exitCode;
+      try (var guard = ExportGuard.open(console())) {
+        int exitCode = read(keyBytes, context, printer);
+        guard.complete();
+        return exitCode;
+      }
     }
+  }
+
+  private int read(byte @Nullable [] keyBytes, ReadContext context, Printer printer)
+      throws InterruptedException {
+    int exitCode;
+    if (keyBytes != null) {
+      exitCode = readKey(keyBytes, context, printer);
+    } else {
+      exitCode = group == null ? readTopic(context, printer) : readGroup(group, context, printer);
+    }
+    printer.finish();
+    return exitCode;
   }
 
   /**
@@ -579,7 +592,7 @@ public final class ConsumeCommand extends ServerCommand {
     }
   }
 
-  private static void removeHook(Thread hook) {
+  static void removeHook(Thread hook) {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException shutdownInProgress) {

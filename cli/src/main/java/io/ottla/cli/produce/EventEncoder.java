@@ -4,6 +4,7 @@ import io.ottla.cli.consume.LineEnd;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.EventJson;
+import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.JsonScanner.ScanResult;
@@ -16,27 +17,36 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes events as the lines of an upload. Not thread-safe.
- *
- * @param template the fields of the options, which take precedence; its headers are appended
- * @param partitioner supplies the partition of events with neither key nor partition, and the
- *     timestamp of events without one
- * @param partitionCount the topic's partition count
- */
-record EventEncoder(
-    ProducerRecord template, RoundRobinPartitioner partitioner, int partitionCount) {
-  private static final int OVERHEAD_BYTES = 128;
+/** Writes events as the lines of an upload. Not thread-safe. */
+final class EventEncoder {
+  private final ProducerRecord template;
+  private final int partitionCount;
+
+  /** Supplies the partition of events with neither key nor partition, and missing timestamps. */
+  private final RoundRobinPartitioner partitioner;
+
+  private final JsonBuffer out = new JsonBuffer(0);
 
   /**
-   * Returns the line for an event, with its line feed.
+   * Creates an encoder for a topic.
+   *
+   * @param template the fields of the options, which take precedence; its headers are appended
+   */
+  EventEncoder(ProducerRecord template, int partitionCount) {
+    this.template = template;
+    this.partitionCount = partitionCount;
+    this.partitioner = new RoundRobinPartitioner(partitionCount, System::currentTimeMillis);
+  }
+
+  /**
+   * Returns the line for an event, with its line feed. The next call overwrites it.
    *
    * @param number the number of the event's record in the input, from 1
    * @param isJson whether the value is known to be JSON without a line feed or space around it
    */
   JsonBuffer encode(Event event, long number, LineEnd lineEnd, boolean isJson) {
     partitioner.advance();
-    var out = new JsonBuffer(OVERHEAD_BYTES + (int) event.sizeBytes());
+    out.truncateTo(0);
     long timestampMs =
         event.timestampMs() == Event.NO_TIMESTAMP ? partitioner.timestampMs() : event.timestampMs();
     out.raw("{\"timestamp\":")
@@ -101,12 +111,7 @@ record EventEncoder(
     if (!isJson || to - from > 2 * maxDepth) {
       return Json.scanEmbeddable(bytes, from, to, maxDepth) == ScanResult.ONE_LINE;
     }
-    for (int i = from; i < to; i++) {
-      if (bytes[i] == '\r') {
-        return false;
-      }
-    }
-    return true;
+    return Ascii.indexOf(bytes, from, to, (byte) '\r') == to;
   }
 
   static byte @Nullable [] toBytes(@Nullable ByteBuffer buffer) {

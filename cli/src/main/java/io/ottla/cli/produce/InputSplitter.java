@@ -2,6 +2,7 @@ package io.ottla.cli.produce;
 
 import io.ottla.cli.consume.LineEnd;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.http.json.Ascii;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -83,12 +84,11 @@ final class InputSplitter {
   }
 
   private int indexOfDelimiter(int searchFrom) {
-    byte first = delimiter[0];
-    for (int index = searchFrom; index <= limit - delimiter.length; index++) {
-      if (buffer[index] == first
-          && (delimiter.length == 1
-              || Arrays.equals(
-                  buffer, index, index + delimiter.length, delimiter, 0, delimiter.length))) {
+    int end = limit - delimiter.length + 1;
+    for (int index = Ascii.indexOf(buffer, searchFrom, end, delimiter[0]);
+        index < end;
+        index = Ascii.indexOf(buffer, index + 1, end, delimiter[0])) {
+      if (Ascii.startsWith(buffer, index, limit, delimiter)) {
         return index;
       }
     }

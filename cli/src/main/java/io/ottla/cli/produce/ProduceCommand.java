@@ -180,11 +180,7 @@ public final class ProduceCommand extends ServerCommand {
     try (OttlaAdmin admin = new OttlaAdmin(server());
         Transport transport = new Transport(server())) {
       int partitionCount = fetchPartitionCount(admin);
-      var encoder =
-          new EventEncoder(
-              template,
-              new RoundRobinPartitioner(partitionCount, System::currentTimeMillis),
-              partitionCount);
+      var encoder = new EventEncoder(template, partitionCount);
       try (var in = openInput();
           StallReporter _ = new StallReporter(console(), admin, tracker, STALL_TIMEOUT)) {
         EventInput input =

@@ -26,25 +26,29 @@ final class Uploader {
   private final Thread thread = Thread.ofPlatform().daemon().name("uploader").unstarted(this::run);
 
   // Guarded by this.
-  private final JsonBuffer waiting = new JsonBuffer(0);
+  private JsonBuffer waiting = new JsonBuffer(0);
   private LongStream.Builder waitingLines = LongStream.builder();
   private int requestBytes = INITIAL_REQUEST_BYTES;
   private boolean isClosed;
+
+  /** The body that was taken last. It changes places with the waiting lines, which saves a copy. */
+  private JsonBuffer taken = new JsonBuffer(0);
 
   /** Shrinks if a gateway rejects a request as too large. Used only by the thread. */
   private int maxRequestBytes = MAX_REQUEST_BYTES;
 
   /** The body of a request, and for each of its lines the line of the input. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Batch(byte[] body, long[] lines) {
+  private record Batch(JsonBuffer body, long[] lines) {
     /** Returns the lines {@code [from, to)}. */
     Batch slice(int from, int to) {
       int[] ends =
-          IntStream.rangeClosed(0, body.length)
-              .filter(i -> i == 0 || body[i - 1] == '\n')
+          IntStream.rangeClosed(0, body.lengthBytes())
+              .filter(i -> i == 0 || body.array()[i - 1] == '\n')
               .toArray();
       return new Batch(
-          Arrays.copyOfRange(body, ends[from], ends[to]), Arrays.copyOfRange(lines, from, to));
+          new JsonBuffer(0).raw(body.array(), ends[from], ends[to]),
+          Arrays.copyOfRange(lines, from, to));
     }
   }
 
@@ -105,7 +109,9 @@ final class Uploader {
     while (waiting.lengthBytes() == 0 && !isClosed) {
       wait();
     }
-    var batch = new Batch(waiting.toByteArray(), waitingLines.build().toArray());
+    var batch = new Batch(waiting, waitingLines.build().toArray());
+    waiting = taken;
+    taken = batch.body();
     waiting.truncateTo(0);
     waitingLines = LongStream.builder();
     notifyAll();
@@ -114,10 +120,11 @@ final class Uploader {
 
   /** Returns whether all lines were committed. */
   private boolean send(Batch batch) {
-    int sizeBytes = batch.body().length;
+    int sizeBytes = batch.body().lengthBytes();
     long startedNanos = System.nanoTime();
     try {
-      tracker.onCommitted(call.apply(Request.post("events").upload(batch.body())));
+      tracker.onCommitted(
+          call.apply(Request.post("events").upload(batch.body().array(), sizeBytes)));
       boolean wasQuick = System.nanoTime() - startedNanos < TARGET_DURATION.toNanos();
       resize(wasQuick ? Math.max(INITIAL_REQUEST_BYTES, 2 * sizeBytes) : sizeBytes / 2);
       return true;
@@ -132,10 +139,12 @@ final class Uploader {
       if (problem.has("partitions")) {
         tracker.onCommitted(problem);
       }
-      // The lines before a rejected one are committed, and the later ones are not.
+      // The lines before a rejected one are committed. Later ones are not, unless its id is at
+      // fault.
+      boolean endsAtLine = namesLine && !e.code().equals("id_reused");
       tracker.onFailure(
           batch.lines()[namesLine ? problem.integer("line") - 1 : 0],
-          namesLine ? e.withMayBeAppended(false) : e);
+          endsAtLine ? e.withMayBeAppended(false) : e);
       return false;
     }
   }

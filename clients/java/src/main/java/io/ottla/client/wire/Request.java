@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URLEncoder;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ public final class Request {
   private final List<String> query = new ArrayList<>();
   private final Map<String, String> headers = new LinkedHashMap<>();
   private final Map<String, Object> fields = new LinkedHashMap<>();
-  private byte @Nullable [] body;
+  private @Nullable ByteBuffer body;
   private Duration timeout = DEFAULT_TIMEOUT;
   private Duration maxWait = Duration.ZERO;
   private boolean isUpload;
@@ -108,15 +109,16 @@ public final class Request {
 
   /** Sets the body to a serialized JSON document. The array is not copied. */
   public Request json(byte[] document) {
-    this.body = document;
+    this.body = ByteBuffer.wrap(document);
     return header("Content-Type", "application/json");
   }
 
   /**
-   * Sets the body to NDJSON, of which any failed attempt may have stored a part. It is not copied.
+   * Sets the body to the NDJSON at the start of an array, of which any failed attempt may have
+   * stored a part. It is not copied.
    */
-  public Request upload(byte[] lines) {
-    this.body = lines;
+  public Request upload(byte[] lines, int lengthBytes) {
+    this.body = ByteBuffer.wrap(lines, 0, lengthBytes);
     this.isUpload = true;
     return header("Content-Type", "application/x-ndjson");
   }
@@ -127,14 +129,14 @@ public final class Request {
 
   /** Compresses the body that has been set. */
   public Request gzip() {
-    this.body = gzip(Objects.requireNonNull(body));
+    this.body = ByteBuffer.wrap(gzip(Objects.requireNonNull(body).array(), body.limit()));
     return header("Content-Encoding", "gzip");
   }
 
-  private static byte[] gzip(byte[] uncompressed) {
-    ByteArrayOutputStream compressed = new ByteArrayOutputStream(uncompressed.length / 4);
+  private static byte[] gzip(byte[] uncompressed, int lengthBytes) {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream(lengthBytes / 4);
     try (OutputStream out = new FastGzip(compressed)) {
-      out.write(uncompressed);
+      out.write(uncompressed, 0, lengthBytes);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -173,9 +175,9 @@ public final class Request {
     return headers;
   }
 
-  /** Returns the body; null if there is none. */
-  public byte @Nullable [] body() {
-    return fields.isEmpty() ? body : Json.write(fields);
+  /** Returns the body, which begins at the start of its array; null if there is none. */
+  public @Nullable ByteBuffer body() {
+    return fields.isEmpty() ? body : ByteBuffer.wrap(Json.write(fields));
   }
 
   public Duration timeout() {

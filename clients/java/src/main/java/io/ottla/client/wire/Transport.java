@@ -19,6 +19,7 @@ import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.time.Instant;
@@ -377,15 +378,17 @@ public final class Transport implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("ByteBufferBackingArray") // a body wraps its array
   private HttpRequest toHttpRequest(Request request, String url, @Nullable String authorization)
       throws ConnectException {
     URI uri = resolveUri(url + request.target());
-    byte[] bytes = request.body();
+    ByteBuffer bytes = request.body();
     BodyPublisher body =
         bytes == null
             ? BodyPublishers.noBody()
             : BodyPublishers.fromPublisher(
-                oneShotPublisher(new ByteArrayInputStream(bytes)), bytes.length);
+                oneShotPublisher(new ByteArrayInputStream(bytes.array(), 0, bytes.limit())),
+                bytes.limit());
     HttpRequest.Builder builder =
         HttpRequest.newBuilder(uri).method(request.method(), body).header("User-Agent", userAgent);
     request.headers().forEach(builder::header);
