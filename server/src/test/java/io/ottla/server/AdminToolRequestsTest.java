@@ -152,7 +152,7 @@ class AdminToolRequestsTest {
   void electionIsNotNeededOnlyWhilePreferredBrokerLeads() throws Exception {
     eventually(() -> assertThat(elect()).isEqualTo(Errors.ELECTION_NOT_NEEDED));
 
-    server.post("/cluster/main/brokers/1/stop", "{}").expect(200);
+    server.post("/cluster/main/brokers/1/stop?force=true", "{}").expect(200);
     Errors whileStopped = elect();
     server.post("/cluster/main/brokers/1/start", "{}").expect(200);
 

@@ -43,9 +43,11 @@ class StartupLogIT {
         Api api = new Api(server.url())) {
       assertLogStaysShort(server);
 
-      api.post("/cluster/c1/brokers/1/stop", Api.object().put("mode", "crash")).expect(200);
+      api.post("/cluster/c1/brokers/1/stop?force=true", Api.object().put("mode", "crash"))
+          .expect(200);
       awaitLogLine(server, "leader (changed|restored): cluster=c1 .*1=[23]");
-      api.post("/cluster/c1/brokers/2/stop", Api.object().put("mode", "crash")).expect(200);
+      api.post("/cluster/c1/brokers/2/stop?force=true", Api.object().put("mode", "crash"))
+          .expect(200);
       awaitLogLine(server, "WARN .* leader lost.* cluster=c1");
       api.post("/cluster/c1/brokers/1/start", Api.object()).expect(200);
       awaitLogLine(server, "broker started: broker=1");

@@ -153,12 +153,14 @@ public final class KafkaCluster implements AutoCloseable {
 
   /** Stops a broker abruptly, simulating a machine failure. */
   public void crash(int broker) throws IOException, InterruptedException {
-    api.post(path(broker, "stop"), Api.object().put("mode", "crash")).expect(200);
+    api.post(path(broker, "stop"), Api.object().put("mode", "crash").put("force", true))
+        .expect(200);
   }
 
   /** Stops a broker cleanly, after transferring leadership. */
   public void stop(int broker) throws IOException, InterruptedException {
-    api.post(path(broker, "stop"), Api.object().put("mode", "clean")).expect(200);
+    api.post(path(broker, "stop"), Api.object().put("mode", "clean").put("force", true))
+        .expect(200);
   }
 
   /** Restarts a stopped or crashed broker. */

@@ -33,7 +33,7 @@ interface Outage {
 
     @Override
     public void crash(int broker) throws IOException, InterruptedException {
-      String path = target.clusterPath() + "/brokers/" + broker + "/stop";
+      String path = target.clusterPath() + "/brokers/" + broker + "/stop?force=true";
       target.api().post(path, Api.object().put("mode", "crash")).expect(200);
     }
 

@@ -118,7 +118,7 @@ public final class KillScenario {
     int brokerId = 1 + run.random().nextInt(run.brokers());
     String brokerPath = "/cluster/" + Workload.CLUSTER + "/brokers/" + brokerId;
     Api api = harness.workload().context().api();
-    Api.Reply reply = api.post(brokerPath + "/stop", Api.object().put("mode", "crash"));
+    Api.Reply reply = api.post(brokerPath + "/stop?force=true", Api.object().put("mode", "crash"));
     if (reply.status() != 200) {
       run.findings().add(Anomaly.UNEXPECTED_RESPONSE, brokerPath + "/stop: " + reply);
       return;

@@ -94,7 +94,9 @@ public record SeededRun(
 
   private static void crash(SingleNodeHarness loadedServer, int broker)
       throws IOException, InterruptedException {
-    requireStopped(broker, post(loadedServer, broker, "stop", Api.object().put("mode", "crash")));
+    requireStopped(
+        broker,
+        post(loadedServer, broker, "stop", Api.object().put("mode", "crash").put("force", true)));
   }
 
   private static Api.Reply post(

@@ -17,8 +17,8 @@ import java.util.Map;
 public final class QueueConstraints {
   private static final int MAX_LISTED_QUEUES = 10;
 
-  /** How far ahead {@link #expiringOffsets} looks. */
-  private static final long EXPIRY_MARGIN_MS = 600_000;
+  /** How far ahead the effects of a lowered retention are projected. */
+  public static final long EXPIRY_MARGIN_MS = 600_000;
 
   private QueueConstraints() {}
 

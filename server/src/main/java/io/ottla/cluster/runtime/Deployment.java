@@ -445,13 +445,18 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   private void deleteOffline(OfflineCluster offline) throws IOException {
+    requireDeletable(offline);
+    removeOffline(offline);
+  }
+
+  /** Rejects the deletion of an offline cluster whose files may still be recovered. */
+  public void requireDeletable(OfflineCluster offline) throws IOException {
     boolean isDeletable =
         offline.state() == OfflineCluster.OfflineState.DELETING
             || (nodes().isEmpty() && provisioner.hasNoFiles(offline.logDirectory()));
     if (!isDeletable) {
       throw ClusterList.offlineError(offline);
     }
-    removeOffline(offline);
   }
 
   /** Returns the clusters that exist in the data directories but are offline. */

@@ -16,7 +16,7 @@ import java.util.function.Function;
  */
 public record Paging(String list) {
   private static final int DEFAULT_LIMIT = 100;
-  private static final int MAX_LIMIT = 1_000;
+  public static final int MAX_LIMIT = 1_000;
 
   /** Returns the paging of this list in one queue or webhook, whose cursors no other accepts. */
   public Paging of(String name) {

@@ -11,6 +11,7 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.json.KnownFields;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -165,23 +166,25 @@ public final class ClusterRoutes {
 
   /** {@code DELETE /cluster}: deletes the offline cluster in a log directory. */
   private Reply deleteOffline(Request request) {
-    String logDirectory = request.fields(Set.of("log_directory")).requiredText("log_directory");
-    services.clusters().deleteOffline(logDirectory);
-    return Reply.noContent();
+    Fields fields = request.fields(Plans.fields("log_directory"));
+    return Plans.noContent(
+        fields,
+        consent ->
+            services.clusters().deleteOffline(fields.requiredText("log_directory"), consent));
   }
 
   /** {@code DELETE /cluster/{name}}: deletes a cluster and its directory. */
   private Reply delete(Request request) {
-    boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
-    services.clusters().delete(request.pathParameter(0), isForced);
-    return Reply.noContent();
+    return Plans.noContent(
+        request.fields(Plans.fields("force")),
+        consent -> services.clusters().delete(request.pathParameter(0), consent));
   }
 
   /**
    * {@code POST /cluster/{name}/brokers/{id}/stop}: stops a broker cleanly or simulates a crash.
    */
   private Reply stopBroker(Request request) {
-    Fields fields = request.fields(Set.of("mode"));
+    Fields fields = request.fields(Plans.fields("mode", "force"));
     StopMode mode =
         switch (fields.text("mode").orElse("clean")) {
           case "clean" -> StopMode.CLEAN;
@@ -189,7 +192,11 @@ public final class ClusterRoutes {
           default -> throw fields.invalid("mode", "must be clean or crash");
         };
     int id = brokerId(request);
-    return brokerStateReply(services.clusters().stopBroker(request.pathParameter(0), id, mode));
+    return Plans.reply(
+        fields,
+        consent ->
+            brokerStateReply(
+                services.clusters().stopBroker(request.pathParameter(0), id, mode, consent)));
   }
 
   /** {@code POST /cluster/{name}/brokers/{id}/start}: starts a stopped broker. */

@@ -9,6 +9,7 @@ import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.json.Utf8;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -81,15 +82,20 @@ public final class ErasureRoutes {
 
   /** {@code POST /topic/{name}/erasures}: starts to erase the events of some keys. */
   private Reply start(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "keys", "keys_base64", "force"));
-    var erasure =
-        new Erasures.ErasureRequest(
-            fields.text("cluster"),
-            request.pathParameter(0),
-            parseKeys(fields),
-            fields.texts("keys").stream().anyMatch(TextKeys::isPlain),
-            fields.bool("force").orElse(false));
-    return Reply.json(202, ErasureJson.of(services.erasures(request.permissions()).start(erasure)));
+    Fields fields = request.fields(Plans.fields("cluster", "keys", "keys_base64", "force"));
+    return Plans.reply(
+        fields,
+        consent -> {
+          var erasure =
+              new Erasures.ErasureRequest(
+                  fields.text("cluster"),
+                  request.pathParameter(0),
+                  parseKeys(fields),
+                  fields.texts("keys").stream().anyMatch(TextKeys::isPlain),
+                  consent);
+          return Reply.json(
+              202, ErasureJson.of(services.erasures(request.permissions()).start(erasure)));
+        });
   }
 
   private static List<byte[]> parseKeys(Fields fields) {

@@ -4,11 +4,12 @@ import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.service.consumer.offset.FailedEvents.MAX_ERROR_CHARS;
 
 import io.ottla.http.codec.Fields;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
-import io.ottla.service.consumer.offset.CommitResult;
+import io.ottla.service.consumer.offset.FailedEvents;
 import io.ottla.service.consumer.offset.FailedEvents.EventPosition;
 import java.util.List;
 import java.util.Set;
@@ -44,12 +45,18 @@ public final class FailureRoutes {
 
   /** {@code POST /group/{name}/skip}: commits past the reported event that blocks a partition. */
   private Reply skip(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "topic", "partition", "offset"));
-    CommitResult result =
-        services
-            .failedEvents(request.permissions())
-            .skip(fields.text("cluster"), request.pathParameter(0), parsePosition(fields));
-    return Reply.json(200, result);
+    Fields fields = request.fields(Plans.fields("cluster", "topic", "partition", "offset"));
+    FailedEvents service = services.failedEvents(request.permissions());
+    return Plans.reply(
+        fields,
+        consent ->
+            Reply.json(
+                200,
+                service.skip(
+                    fields.text("cluster"),
+                    request.pathParameter(0),
+                    parsePosition(fields),
+                    consent)));
   }
 
   private static EventPosition parsePosition(Fields fields) {

@@ -8,6 +8,7 @@ import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.JsonDocument;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -18,6 +19,7 @@ import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.Services;
+import io.ottla.service.consumer.DeleteGroup;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription;
 import io.ottla.service.consumer.GroupDescription.Summary;
@@ -152,8 +154,10 @@ public final class GroupRoutes {
 
   /** {@code DELETE /group/{name}}: deletes a consumer group that has no active members. */
   private Reply delete(Request request) {
-    Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
-    services.deleteGroup(request.permissions()).delete(cluster, request.pathParameter(0));
-    return Reply.noContent();
+    Fields fields = request.fields(Plans.fields("cluster"));
+    DeleteGroup service = services.deleteGroup(request.permissions());
+    return Plans.noContent(
+        fields,
+        consent -> service.delete(fields.text("cluster"), request.pathParameter(0), consent));
   }
 }

@@ -4,14 +4,17 @@ import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.http.codec.Fields;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
+import io.ottla.service.consumer.offset.DeleteOffsets;
 import io.ottla.service.consumer.offset.OffsetsRequest;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.charset.StandardCharsets;
@@ -24,10 +27,20 @@ import java.util.Set;
 /** Routes that commit, reset, delete and describe offsets. Thread-safe. */
 public final class OffsetRoutes {
   private static final Set<String> COMMIT_FIELDS =
-      Set.of("consumer_id", "cursor", "offsets", "group", "topic", "to", "cluster");
+      Set.of(
+          "consumer_id",
+          "cursor",
+          "offsets",
+          "group",
+          "topic",
+          "to",
+          "cluster",
+          "dry_run",
+          "confirm");
   private static final Set<String> OFFSET_FIELDS =
       Set.of("topic", "partition", "offset", "metadata");
-  private static final List<String> RESET_FIELDS = List.of("group", "topic", "to", "cluster");
+  private static final List<String> RESET_FIELDS =
+      List.of("group", "topic", "to", "cluster", "dry_run", "confirm");
   private static final List<String> GROUP_FIELDS = List.of("group", "topic", "cluster");
 
   private final Services services;
@@ -47,20 +60,30 @@ public final class OffsetRoutes {
   private Reply commit(Request request) {
     Fields fields = request.fields(COMMIT_FIELDS);
     OptionalLong consumerId = parseCommittingConsumer(fields);
-    CommitRequest commitRequest =
-        consumerId.isPresent()
-            ? parseConsumerCommit(fields, consumerId.getAsLong())
-            : parseReset(fields);
-    return Reply.json(200, services.commitOffsets(request.permissions()).commit(commitRequest));
+    return Plans.reply(
+        fields,
+        consent -> {
+          CommitRequest commitRequest =
+              consumerId.isPresent()
+                  ? parseConsumerCommit(fields, consumerId.getAsLong())
+                  : parseReset(fields, consent);
+          return Reply.json(
+              200, services.commitOffsets(request.permissions()).commit(commitRequest));
+        });
   }
 
   /** {@code DELETE /offset}: deletes a group's committed offsets in one topic. */
   private Reply delete(Request request) {
-    Fields fields = request.fields(Set.copyOf(GROUP_FIELDS));
-    services
-        .deleteOffsets(request.permissions())
-        .delete(fields.text("cluster"), fields.requiredText("group"), fields.requiredText("topic"));
-    return Reply.noContent();
+    Fields fields = request.fields(Plans.fields().and(Set.copyOf(GROUP_FIELDS)));
+    DeleteOffsets service = services.deleteOffsets(request.permissions());
+    return Plans.noContent(
+        fields,
+        consent ->
+            service.delete(
+                fields.text("cluster"),
+                fields.requiredText("group"),
+                fields.requiredText("topic"),
+                consent));
   }
 
   /**
@@ -112,7 +135,7 @@ public final class OffsetRoutes {
         : new CommitRequest.Position(consumerId);
   }
 
-  private static CommitRequest parseReset(Fields fields) {
+  private static CommitRequest parseReset(Fields fields, Consent consent) {
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
       throw ServiceException.invalid(
@@ -126,7 +149,7 @@ public final class OffsetRoutes {
       throw ServiceException.invalid("to", "Exactly one of \"to\" and \"offsets\" is required.");
     }
     return new CommitRequest.Reset(
-        fields.text("cluster"), group.get(), fields.requiredText("topic"), to, offsets);
+        fields.text("cluster"), group.get(), fields.requiredText("topic"), to, offsets, consent);
   }
 
   /**

@@ -6,9 +6,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.problem.HttpErrors;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
@@ -152,9 +154,14 @@ public final class TokenRoutes {
    * second.
    */
   Reply revoke(Request request) {
-    request.fields(Set.of());
+    return Plans.noContent(
+        request.fields(Plans.fields("force")),
+        consent -> revoke(request.pathParameter(0), consent));
+  }
+
+  private void revoke(String name, Consent consent) {
     try {
-      tokens.revoke(request.pathParameter(0));
+      tokens.revoke(name, consent);
     } catch (ServiceException e) {
       if (e.error().code() == ErrorCode.TOKEN_NOT_FOUND) {
         // This may be the retry of an incomplete revocation, to which 404 would signal success.
@@ -168,7 +175,6 @@ public final class TokenRoutes {
       throw new UncheckedIOException(e);
     }
     requirePropagated();
-    return Reply.noContent();
   }
 
   /** Fails if the nodes that lack the current tokens could keep serving with older ones. */

@@ -7,6 +7,7 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.json.KnownFields;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -59,7 +60,8 @@ public final class TopicRoutes {
                   "configs"))
           .and(TopicFields.RETENTION);
 
-  private static final KnownFields ALTER_FIELDS = SETTING_FIELDS.and(Set.of("cluster", "force"));
+  private static final KnownFields ALTER_FIELDS =
+      SETTING_FIELDS.and(Set.of("cluster", "force")).and(Plans.FIELDS);
   private static final KnownFields CREATE_FIELDS = SETTING_FIELDS.and(Set.of("cluster", "name"));
 
   private final Services services;
@@ -190,8 +192,9 @@ public final class TopicRoutes {
   private Reply alter(Request request) {
     Fields fields = request.fields(ALTER_FIELDS);
     var topicRequest = parseTopicRequest(fields, request.pathParameter(0));
-    boolean isForced = fields.bool("force").orElse(false);
-    return Reply.json(200, TopicJson.of(services.topics().alter(topicRequest, isForced)));
+    return Plans.reply(
+        fields,
+        consent -> Reply.json(200, TopicJson.of(services.topics().alter(topicRequest, consent))));
   }
 
   record TrimResultJson(String topic, List<TrimmedPartition> partitions) {}
@@ -201,7 +204,7 @@ public final class TopicRoutes {
    * with {@code all} those of a partition or topic.
    */
   private Reply trim(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "partition", "before", "all", "force"));
+    Fields fields = request.fields(Plans.fields("cluster", "partition", "before", "all", "force"));
     String topic = request.pathParameter(0);
     OptionalInt partition = fields.partition();
     OptionalLong before = fields.longInteger("before", 0, Long.MAX_VALUE);
@@ -211,18 +214,22 @@ public final class TopicRoutes {
     if (before.isPresent() && partition.isEmpty()) {
       throw fields.invalid("before", "requires \"partition\", because offsets are per partition");
     }
-    boolean isForced = fields.bool("force").orElse(false);
-    var trimRequest =
-        new TrimTopic.TrimRequest(fields.text("cluster"), topic, partition, before, isForced);
-    return Reply.json(200, new TrimResultJson(topic, services.trimTopic().trim(trimRequest)));
+    return Plans.reply(
+        fields,
+        consent -> {
+          var trimRequest =
+              new TrimTopic.TrimRequest(fields.text("cluster"), topic, partition, before, consent);
+          return Reply.json(200, new TrimResultJson(topic, services.trimTopic().trim(trimRequest)));
+        });
   }
 
   /** {@code DELETE /topic/{name}}: deletes a topic and its records. */
   private Reply delete(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "force"));
-    boolean isForced = fields.bool("force").orElse(false);
-    services.topics().delete(fields.text("cluster"), request.pathParameter(0), isForced);
-    return Reply.noContent();
+    Fields fields = request.fields(Plans.fields("cluster", "force"));
+    return Plans.noContent(
+        fields,
+        consent ->
+            services.topics().delete(fields.text("cluster"), request.pathParameter(0), consent));
   }
 
   /** Parses the cluster and the {@link #SETTING_FIELDS} of a request for the named topic. */

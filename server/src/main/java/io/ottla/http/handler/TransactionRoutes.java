@@ -19,6 +19,7 @@ import io.ottla.http.handler.event.TraceHeaders;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Deduplication;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
@@ -36,6 +37,7 @@ import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.transaction.DescribeTransactions;
 import io.ottla.service.transaction.DescribeTransactions.BlockedPartition;
+import io.ottla.service.transaction.KafkaTransactions;
 import io.ottla.service.transaction.PublishAndCommit;
 import io.ottla.service.transaction.PublishAndCommit.CommittedTransaction;
 import io.ottla.service.transaction.PublishAndCommit.TransactionRequest;
@@ -251,9 +253,11 @@ public final class TransactionRoutes {
   }
 
   private Reply abort(Request request) {
-    ServingCluster cluster = findCluster(request, request.fields(Set.of("cluster")));
-    services.kafkaTransactions(request.permissions()).abort(cluster, request.pathParameter(0));
-    return Reply.noContent();
+    Fields fields = request.fields(Plans.fields("cluster"));
+    KafkaTransactions service = services.kafkaTransactions(request.permissions());
+    return Plans.noContent(
+        fields,
+        consent -> service.abort(findCluster(request, fields), request.pathParameter(0), consent));
   }
 
   private Reply deleteIds(Request request) {

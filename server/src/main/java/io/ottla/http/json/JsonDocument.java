@@ -1,6 +1,7 @@
 package io.ottla.http.json;
 
 import java.io.OutputStream;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongPredicate;
@@ -34,6 +35,11 @@ public final class JsonDocument {
   public static JsonBuffer write(Record document) {
     byte[] json = MAPPER.writeValueAsBytes(document);
     return new JsonBuffer(json.length + 1).raw(json, 0, json.length);
+  }
+
+  /** Converts a record to the maps, lists and scalars of its JSON form. */
+  public static Map<?, ?> toMap(Record document) {
+    return MAPPER.convertValue(document, Map.class);
   }
 
   /**

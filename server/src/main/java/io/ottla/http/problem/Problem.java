@@ -1,8 +1,10 @@
 package io.ottla.http.problem;
 
 import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.json.JsonDocument;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.Plan;
 import io.ottla.platform.result.ServiceError;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -81,6 +83,7 @@ public record Problem(
       case ErrorDetail.RetryAfter(int seconds) -> members.put(RETRY_AFTER, seconds);
       case ErrorDetail.AllowedMethods(List<String> methods) -> members.put("allow", methods);
       case ErrorDetail.Reasons(List<String> reasons) -> members.put("reasons", reasons);
+      case ErrorDetail.Planned(Plan plan) -> members.put("plan", JsonDocument.toMap(plan));
       case ErrorDetail.Isolated _ -> members.put("isolated", true);
       case ErrorDetail.ConfluentCode(int code) -> members.put("error_code", code);
       case ErrorDetail.HttpStatus _, ErrorDetail.Permanent _ -> {}

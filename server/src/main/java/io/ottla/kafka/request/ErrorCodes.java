@@ -1,14 +1,31 @@
 package io.ottla.kafka.request;
 
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Maps service error codes to Kafka errors. A retriable Kafka error is used only where the same
  * request may succeed later.
  */
 public final class ErrorCodes {
+  private static final Logger LOG = LoggerFactory.getLogger(ErrorCodes.class);
+
   private ErrorCodes() {}
+
+  /** Logs why a change needs force, for a response that has no field for a message. */
+  public static void logRefusal(ServiceError error) {
+    error
+        .plan()
+        .ifPresent(plan ->
+            LOG.warn(
+                "refused to {}: cluster={} reason={}",
+                plan.action(),
+                plan.cluster().orElse(""),
+                error.detail()));
+  }
 
   /**
    * Returns the error of ListGroups and ListTransactions. Clients repeat both only after {@code

@@ -56,6 +56,9 @@ public sealed interface ErrorDetail {
   /** Why the server is not ready. */
   record Reasons(List<String> reasons) implements ErrorDetail {}
 
+  /** What the rejected change would have done. */
+  record Planned(Plan plan) implements ErrorDetail {}
+
   /** This node cannot reach the others. The request had no effect, so another node may get it. */
   record Isolated() implements ErrorDetail {}
 

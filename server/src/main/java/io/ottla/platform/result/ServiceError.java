@@ -3,6 +3,7 @@ package io.ottla.platform.result;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Describes why a service rejected a request. Immutable.
@@ -140,5 +141,13 @@ public record ServiceError(
   /** Returns whether the request must be forwarded to another node. */
   public boolean requiresForwarding() {
     return attributes.stream().anyMatch(ErrorDetail.ForwardToNode.class::isInstance);
+  }
+
+  /** Returns the plan of a change that {@link Preflight} has rejected. */
+  public Optional<Plan> plan() {
+    return attributes.stream()
+        .flatMap(each ->
+            each instanceof ErrorDetail.Planned(Plan plan) ? Stream.of(plan) : Stream.empty())
+        .findAny();
   }
 }

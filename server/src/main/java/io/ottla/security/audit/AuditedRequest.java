@@ -31,6 +31,7 @@ public final class AuditedRequest {
   private final AtomicInteger denials = new AtomicInteger();
   private volatile boolean hasLoggedFailure;
   private volatile boolean hasLoggedDenial;
+  private volatile boolean isDryRun;
   private volatile Optional<Principal> rejected = Optional.empty();
 
   /**
@@ -92,6 +93,11 @@ public final class AuditedRequest {
     current().ifPresent(request -> request.rejected = Optional.of(principal));
   }
 
+  /** Limits the entries of the current request, if any, to denials, because it changes nothing. */
+  public static void markDryRun() {
+    current().ifPresent(request -> request.isDryRun = true);
+  }
+
   /** Logs that the request failed authentication or authorization. */
   public void deny(String error) {
     endRunning(AuditOutcome.DENIED, error);
@@ -112,7 +118,7 @@ public final class AuditedRequest {
    */
   public void fail(String error, boolean isAdministrative) {
     endRunning(AuditOutcome.FAILED, error);
-    if (isAdministrative && !hasLoggedFailure) {
+    if (isAdministrative && !hasLoggedFailure && !isDryRun) {
       log.write(AuditOutcome.FAILED, AuditLog.Details.ofRequest(error), origin.get());
     }
   }
@@ -136,7 +142,7 @@ public final class AuditedRequest {
 
   /** Logs an operation, unless it has already ended or was cancelled. */
   void end(AuditedOperation operation, AuditOutcome outcome, String error) {
-    if (!remove(operation)) {
+    if (!remove(operation) || (isDryRun && outcome != AuditOutcome.DENIED)) {
       return;
     }
     if (outcome == AuditOutcome.DENIED) {

@@ -1,10 +1,15 @@
 package io.ottla.security.token;
 
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
@@ -176,13 +181,22 @@ public final class Tokens {
   }
 
   /**
+   * Like {@link #revoke(String, Consent)}, for a caller who can write the file, and so cannot be
+   * locked out.
+   */
+  public Token revoke(String nameOrId) throws IOException {
+    return revoke(nameOrId, Consent.FORCE);
+  }
+
+  /**
    * Revokes a token, which is looked up first by name and then by id.
    *
+   * @param consent must allow the loss of the last token with the role admin
    * @return the revoked token
    * @throws ServiceException {@code TOKEN_NOT_FOUND} if there is no such token, or {@code
    *     TOO_MANY_TOKENS} if the others are too many to replicate
    */
-  public Token revoke(String nameOrId) throws IOException {
+  public Token revoke(String nameOrId, Consent consent) throws IOException {
     var audit = AuditedOperation.begin(OperationType.TOKEN_REVOKE, nameOrId);
     List<Token> revoked = new ArrayList<>();
     update(current -> {
@@ -194,12 +208,31 @@ public final class Tokens {
               .orElseThrow(() ->
                   new ServiceException(
                       ErrorCode.TOKEN_NOT_FOUND, "token " + nameOrId + " does not exist"));
+      new Preflight(Optional.empty(), "revoke token " + match.name())
+          .guard(() -> findLastAdmin(current, match))
+          .require(consent);
       revoked.add(match);
       return current.stream().filter(token -> !token.id().equals(match.id())).toList();
     });
     Token token = revoked.getLast();
     audit.as(OperationType.TOKEN_REVOKE, token.name()).with("id", token.id()).succeed();
     return token;
+  }
+
+  private List<Consequence> findLastAdmin(List<Token> tokens, Token revoked) {
+    List<String> admins =
+        tokens.stream()
+            .filter(token ->
+                token.permissions().allows(Action.ADMINISTER) && !token.isExpired(clock.instant()))
+            .map(Token::id)
+            .toList();
+    String message =
+        revoked.name()
+            + " is the last token with the role admin. No token could create or revoke tokens any"
+            + " more.";
+    return admins.equals(List.of(revoked.id()))
+        ? List.of(Consequence.of(Kind.LAST_ADMIN, message).guarded())
+        : List.of();
   }
 
   /** See {@link TokenReplicator#awaitPropagation}. Succeeds immediately on a single node. */

@@ -1,26 +1,44 @@
 package io.ottla.service.admin;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.node.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.cluster.runtime.broker.Broker;
 import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.cluster.serving.listener.KafkaPorts;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.GroupSpec;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.Names;
+import io.ottla.state.metadata.Topic;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Creates, alters and deletes clusters, and stops and starts their brokers. Stopping a broker is
@@ -29,6 +47,13 @@ import java.util.OptionalInt;
 public final class Clusters {
 
   private final Deployment deployment;
+
+  /**
+   * The brokers that were just stopped, which the status reports of other nodes still show as
+   * running.
+   */
+  private final Cache<Broker, Boolean> justStopped =
+      Caffeine.newBuilder().expireAfterWrite(Duration.ofSeconds(5)).build();
 
   public Clusters(Deployment deployment) {
     this.deployment = deployment;
@@ -146,29 +171,70 @@ public final class Clusters {
   /**
    * Deletes a cluster, and blocks until its directory has been removed.
    *
-   * @param isForced see {@link QueueLosses#check}. The jobs of an offline cluster are not checked
+   * @param consent must allow the loss of jobs, unless the cluster is offline
    */
-  public void delete(String name, boolean isForced) {
+  public void delete(String name, Consent consent) {
     var audit = AuditedOperation.begin(OperationType.CLUSTER_DELETE, name).in(name);
     audit.run(() -> {
-      Optional<Cluster> online =
-          ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name))).toOptional();
-      if (online.isEmpty()) {
+      var preflight = new Preflight(name, "delete cluster " + name);
+      ServiceResult<Cluster> resolved =
+          ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name)));
+      if (!(resolved instanceof ServiceResult.Ok<Cluster>(Cluster online))) {
+        preflight
+            .note(() -> findOffline(offline -> offline.name().equals(Optional.of(name))))
+            .require(consent);
         deployment.deleteCluster(name);
         return;
       }
-      QueueLosses losses = QueueLosses.ofClusterDeletion(online.get());
-      losses.check(isForced);
+      QueueLosses losses = QueueLosses.ofCluster(online);
+      preflight.guard(losses::find).note(() -> findEvents(online)).require(consent);
       losses.logClusterDeletion(() -> deployment.deleteCluster(name));
     });
   }
 
+  private static List<Consequence> findEvents(Cluster cluster) {
+    Map<String, Long> byTopic =
+        cluster.view().topics().stream()
+            .filter(topic -> !topic.internal())
+            .collect(
+                Collectors.toMap(
+                    Topic::name, topic -> new EventLosses(cluster, topic).countEvents()));
+    return List.of(
+        Consequence.ofEach(Kind.EVENTS_DELETED, byTopic, "event", "This would delete %s of %s."));
+  }
+
+  private List<Consequence> findOffline(Predicate<OfflineCluster> isSelected) {
+    OfflineCluster offline =
+        deployment.offlineClusters().stream()
+            .filter(isSelected)
+            .findAny()
+            .orElseThrow(() ->
+                new ServiceException(ErrorCode.CLUSTER_NOT_FOUND, "there is no such cluster"));
+    try {
+      deployment.requireDeletable(offline);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return List.of(
+        Consequence.of(
+            Kind.DATA_DELETED,
+            "This would delete what is left of the offline cluster in "
+                + offline.logDirectory()
+                + "."));
+  }
+
   /** Deletes an offline cluster that is selected by its log directory. */
-  public void deleteOffline(String logDirectory) {
+  public void deleteOffline(String logDirectory, Consent consent) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_DELETE, "")
             .with("log_directory", logDirectory);
-    audit.run(() -> deployment.deleteOfflineCluster(LogDirectories.normalize(logDirectory)));
+    audit.run(() -> {
+      String directory = LogDirectories.normalize(logDirectory);
+      new Preflight(Optional.empty(), "delete the offline cluster in " + directory)
+          .note(() -> findOffline(offline -> offline.logDirectory().equals(directory)))
+          .require(consent);
+      deployment.deleteOfflineCluster(directory);
+    });
   }
 
   /** The ways to stop a broker. */
@@ -179,8 +245,13 @@ public final class Clusters {
     CRASH
   }
 
-  /** Stops a broker; has no effect on a stopped one. */
-  public BrokerDescription stopBroker(String cluster, int brokerId, StopMode mode) {
+  /**
+   * Stops a broker; has no effect on a stopped one.
+   *
+   * @param consent must allow the loss of a majority that needs this broker
+   */
+  public BrokerDescription stopBroker(
+      String cluster, int brokerId, StopMode mode, Consent consent) {
     var audit =
         AuditedOperation.begin(OperationType.BROKER_STOP, Integer.toString(brokerId))
             .in(cluster)
@@ -190,7 +261,40 @@ public final class Clusters {
           case CLEAN -> BrokerAction.STOP;
           case CRASH -> BrokerAction.CRASH;
         };
-    return audit.call(() -> controlBroker(cluster, brokerId, action));
+    return audit.call(() -> {
+      Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
+      Broker broker = findBroker(resolved, brokerId);
+      // Two stops that are safe alone may not be safe together.
+      synchronized (justStopped) {
+        new Preflight(resolved.name(), "stop broker " + brokerId)
+            .guard(() -> findLostMajority(resolved, broker))
+            .require(consent);
+        BrokerDescription stopped = controlBroker(resolved, broker, action);
+        justStopped.put(broker, true);
+        return stopped;
+      }
+    });
+  }
+
+  private List<Consequence> findLostMajority(Cluster cluster, Broker stopping) {
+    Set<Integer> voters =
+        cluster.brokers().stream()
+            .filter(cluster.locator()::countsTowardsQuorum)
+            .filter(broker -> justStopped.getIfPresent(broker) == null)
+            .map(Broker::id)
+            .collect(Collectors.toSet());
+    boolean isNeeded =
+        voters.contains(stopping.id())
+            && ClusterLayout.groups(cluster.identity()).stream()
+                .map(GroupSpec::memberBrokerIds)
+                .anyMatch(members ->
+                    members.contains(stopping.id())
+                        && members.stream().filter(voters::contains).count()
+                            == members.size() / 2 + 1);
+    String message =
+        "Without broker %d, cluster %s would lose a majority. Publishing would stop until a broker is started."
+            .formatted(stopping.id(), cluster.name());
+    return isNeeded ? List.of(Consequence.of(Kind.MAJORITY_LOST, message).guarded()) : List.of();
   }
 
   /**
@@ -200,16 +304,24 @@ public final class Clusters {
   public BrokerDescription startBroker(String cluster, int brokerId) {
     var audit =
         AuditedOperation.begin(OperationType.BROKER_START, Integer.toString(brokerId)).in(cluster);
-    return audit.call(() -> controlBroker(cluster, brokerId, BrokerAction.START));
+    return audit.call(() -> {
+      Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
+      Broker broker = findBroker(resolved, brokerId);
+      justStopped.invalidate(broker);
+      return controlBroker(resolved, broker, BrokerAction.START);
+    });
   }
 
-  private BrokerDescription controlBroker(String name, int brokerId, BrokerAction action) {
-    Cluster cluster = deployment.resolveCluster(Optional.of(name));
-    Broker broker = cluster.broker(brokerId).orElse(null);
-    if (broker == null) {
-      throw new ServiceException(
-          ErrorCode.BROKER_NOT_FOUND, "cluster " + cluster.name() + " has no broker " + brokerId);
-    }
+  private static Broker findBroker(Cluster cluster, int id) {
+    return cluster
+        .broker(id)
+        .orElseThrow(() ->
+            new ServiceException(
+                ErrorCode.BROKER_NOT_FOUND, "cluster " + cluster.name() + " has no broker " + id));
+  }
+
+  private static BrokerDescription controlBroker(
+      Cluster cluster, Broker broker, BrokerAction action) {
     cluster.locator().startOrStop(broker, action);
     // A remote broker's state is inferred from the action, because its status reports are delayed.
     BrokerState inferred = action == BrokerAction.START ? BrokerState.RUNNING : BrokerState.STOPPED;

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.EndOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.Consequence;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
@@ -90,14 +91,18 @@ final class DeletionFence {
     return Duration.ofNanos(deadlineNanos - System.nanoTime());
   }
 
-  /** Fails with a retriable error unless every acknowledged event has reached the topic. */
-  void requireComplete() {
+  /**
+   * A guard without consequences, which fails with a retriable error unless every acknowledged
+   * event has reached the topic.
+   */
+  List<Consequence> requireComplete() {
     if (!isComplete) {
       throw new ServiceException(
           ErrorCode.NO_LEADER,
-          "the jobs of topic %s cannot be counted, because a data group is unavailable or has undelivered transactions; retry, or %s"
-              .formatted(topic.name(), QueueLosses.USE_FORCE));
+          "the jobs of topic %s cannot be counted, because a data group is unavailable or has undelivered transactions"
+              .formatted(topic.name()));
     }
+    return List.of();
   }
 
   private void requireFenced() {

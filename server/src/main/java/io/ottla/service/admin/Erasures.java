@@ -10,9 +10,12 @@ import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.ResolvedTopic;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
@@ -61,14 +64,18 @@ public final class Erasures {
    *
    * @param keys from 1 to {@link Erasure#MAX_KEYS} keys, as they are stored
    * @param hasPlainTextKey whether a key was given as text that no schema can have encoded
-   * @param isForced whether to cancel the unfinished jobs of the keys, instead of failing
+   * @param consent must allow the cancellation of the keys' unfinished jobs, if there are any
    */
   public record ErasureRequest(
       Optional<String> cluster,
       String topic,
       List<byte[]> keys,
       boolean hasPlainTextKey,
-      boolean isForced) {}
+      Consent consent) {
+    boolean mayCancelJobs() {
+      return !(consent instanceof Consent.Default);
+    }
+  }
 
   /**
    * Starts an erasure, which covers every event of the keys that was acknowledged before this call.
@@ -83,7 +90,7 @@ public final class Erasures {
         AuditedOperation.begin(OperationType.TOPIC_ERASE, request.topic())
             .in(request.cluster())
             .with("keys", request.keys().size())
-            .with("force", Optional.of(true).filter(_ -> request.isForced()));
+            .with("force", Optional.of(true).filter(_ -> request.mayCancelJobs()));
     return audit.call(() -> start(request, audit));
   }
 
@@ -160,8 +167,14 @@ public final class Erasures {
                 UUID.randomUUID(), topic.id(), keys, schemaIds, bound, cancelled, positions);
     var jobs = new ErasedJobs(cluster, topic, keys, bound.offsets());
     cluster.checkLimits(command.apply(0));
-    jobs.check(request.isForced());
-    CancelErasedResult result = request.isForced() ? jobs.cancel() : CancelErasedResult.NONE;
+    new Preflight(
+            cluster.name(),
+            "erase the events of %s from topic %s"
+                .formatted(new Consequence.Count(keys.size(), "key"), topic.name()))
+        .guard(jobs::find)
+        .note(() -> KeyMatches.find(cluster, topic, request.keys()))
+        .require(request.consent());
+    CancelErasedResult result = request.mayCancelJobs() ? jobs.cancel() : CancelErasedResult.NONE;
     // No take delivers the remaining jobs once the erasure has started.
     long cancelled = result.cancelled() + result.remaining();
     audit.with("cancelled_jobs", cancelled);

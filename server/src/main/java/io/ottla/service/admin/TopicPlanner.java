@@ -10,10 +10,13 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.ResolvedTopic;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.queue.QueueLosses;
+import io.ottla.service.resource.ResourceChange;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
@@ -38,7 +41,25 @@ public final class TopicPlanner {
   public record ValidatedTopic(int partitions, TopicConfig config) {}
 
   /** The validated new configuration and partition count of a topic. */
-  record PlannedChange(Cluster cluster, Topic topic, TopicConfig config, int partitions) {}
+  record PlannedChange(Cluster cluster, Topic topic, TopicConfig config, int partitions) {
+    /**
+     * Guards only the jobs, because Kafka's requests cannot be forced, and expect the rest to
+     * succeed.
+     */
+    Preflight kafkaPreflight() {
+      return new Preflight(
+              cluster.name(), ResourceChange.ofTopic(topic, partitions, config).action())
+          .guard(() -> QueueLosses.ofRetention(cluster, topic, config).find());
+    }
+
+    Preflight preflight() {
+      return kafkaPreflight()
+          .guard(() -> new EventLosses(cluster, topic).ofChange(config, partitions));
+    }
+  }
+
+  /** The settings that a topic would have after a valid change, and the check that it must pass. */
+  public record Preview(ValidatedTopic topic, Preflight preflight) {}
 
   /**
    * Makes all checks of a new topic that need only the metadata, except whether its name is unused.
@@ -82,39 +103,39 @@ public final class TopicPlanner {
     }
   }
 
-  /** Validates a request for {@link Topics#alter} without changing anything. */
+  /** Validates a request for {@link Topics#alter(TopicRequest)} without changing anything. */
   public void validateAlter(TopicRequest request) {
-    checkChange(planChange(request), /* isForced= */ false);
+    PlannedChange change = planChange(request);
+    checkChange(change);
+    change.kafkaPreflight().require(Consent.DEFAULT);
   }
 
   /**
-   * Like {@link #validateAlter}, but returns the settings that the topic would have, and leaves
-   * {@link TopicSettings#checkSubject} to the caller.
+   * Like {@link #validateAlter}, but leaves the preflight and {@link TopicSettings#checkSubject} to
+   * the caller.
    *
    * @param addedEarlier the number of partitions that other topics will gain first, by topic name
-   * @param isForced see {@link QueueLosses#check}
    */
-  public ValidatedTopic previewAlter(
-      TopicRequest request, Map<String, Integer> addedEarlier, boolean isForced) {
+  public Preview previewAlter(TopicRequest request, Map<String, Integer> addedEarlier) {
     PlannedChange change = planChange(request);
-    checkStoredEvents(change, isForced);
+    checkStoredEvents(change);
     checkGroups(change, addedEarlier);
-    return new ValidatedTopic(change.partitions(), change.config());
+    return new Preview(
+        new ValidatedTopic(change.partitions(), change.config()), change.preflight());
   }
 
   /** Makes the checks of a planned change that may block. */
-  static void checkChange(PlannedChange change, boolean isForced) {
+  static void checkChange(PlannedChange change) {
     TopicSettings.checkSubject(change.cluster().view(), change.topic().name(), change.config());
-    checkStoredEvents(change, isForced);
+    checkStoredEvents(change);
     checkGroups(change, Map.of());
   }
 
-  /** Rejects a configuration that conflicts with the topic's queues, jobs or remote segments. */
-  private static void checkStoredEvents(PlannedChange change, boolean isForced) {
+  /** Rejects a configuration that conflicts with the topic's queues or remote segments. */
+  private static void checkStoredEvents(PlannedChange change) {
     Cluster cluster = change.cluster();
     QueueConstraints.checkCompaction(cluster.view(), change.topic().name(), change.config());
     TieredTopics.checkCompaction(cluster, change.topic(), change.config());
-    QueueLosses.ofRetention(cluster, change.topic(), change.config()).check(isForced);
   }
 
   /**

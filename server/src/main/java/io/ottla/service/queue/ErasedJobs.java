@@ -4,6 +4,7 @@ import io.ottla.cluster.api.JobsOfKeys;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Consequence;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.state.metadata.Topic;
@@ -12,10 +13,9 @@ import io.ottla.state.queue.CancelErased;
 import io.ottla.state.queue.JobCount;
 import io.ottla.state.queue.QueueResult.CancelErasedResult;
 import io.ottla.storage.record.KeyDigests;
+import java.util.HashMap;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.Map;
 
 /**
  * The unfinished jobs and dead letters of the events that an erasure removes, in all queues and
@@ -51,28 +51,14 @@ public final class ErasedJobs {
   }
 
   /**
-   * Checks that the erasure is forced, or removes no job.
+   * Returns the removal of the jobs, which needs force.
    *
-   * @throws ServiceException {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable
-   *     error if a partition or the bucket is unavailable
+   * @throws ServiceException a retriable error if a partition or the bucket is unavailable
    */
-  public void check(boolean isForced) {
-    if (isForced) {
-      return;
-    }
-    SortedMap<String, JobCount> byQueue = new TreeMap<>();
-    try {
-      visitAll(
-          (partition, _, jobs) -> byQueue.merge(partition.queue().name(), jobs, JobCount::plus));
-    } catch (ServiceException e) {
-      throw e.error()
-          .withContext("without \"force\", the unfinished jobs must be counted")
-          .exception();
-    }
-    if (!byQueue.isEmpty()) {
-      JobCount total = byQueue.values().stream().reduce(JobCount.NONE, JobCount::plus);
-      throw QueueLosses.rejectErasure(cluster, topic, total, new TreeSet<>(byQueue.keySet()));
-    }
+  public List<Consequence> find() {
+    Map<String, JobCount> byQueue = new HashMap<>();
+    visitAll((partition, _, jobs) -> byQueue.merge(partition.queue().name(), jobs, JobCount::plus));
+    return QueueLosses.describe(byQueue);
   }
 
   /**

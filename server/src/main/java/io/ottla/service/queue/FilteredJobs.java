@@ -1,107 +1,145 @@
 package io.ottla.service.queue;
 
 import io.ottla.cluster.api.FeatureLevel;
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.content.filter.Filter;
-import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Count;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueState;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
- * Counts the unfinished jobs that a new filter would remove from a queue or webhook, for one
- * request. As in {@link QueueLosses}, a concurrent publish is not counted. Not thread-safe.
- *
- * <p>A job in flight counts, because it would not be retried. A dead letter does not, because the
- * filter judges it only when it is redriven. A job on which the filter fails counts, because it
- * would lose its due time and its turn as a dead letter.
+ * Counts the jobs of a queue or webhook by their events, for one request and in one {@link
+ * JobSearch}. As in {@link QueueLosses}, a concurrent publish is not counted. Not thread-safe.
  */
-public final class FilteredJobs {
-  private final Filter filter;
+final class FilteredJobs {
   private final JobMatcher matcher;
   private final Jobs jobs = new Jobs();
-  private final JobSearch search =
-      new JobSearch(JobSelector.Matching.ALL, /* needsEvents= */ false);
+  private final JobSearch search;
+  private final Condition condition;
   private long count;
 
-  private FilteredJobs(ServingCluster cluster, Filter filter) {
-    this.filter = filter;
+  private interface Condition {
+    boolean holds(Job job, JobMatcher matcher) throws LeaderCallException;
+  }
+
+  private FilteredJobs(ServingCluster cluster, JobSearch search, Condition condition) {
     this.matcher = new JobMatcher(cluster);
+    this.search = search;
+    this.condition = condition;
   }
 
   /**
-   * Checks that a change is forced, or that its filter removes no job. Blocks for one {@link
-   * JobSearch}. Below feature level 2, a new filter leaves the scanned jobs alone, and is not
-   * checked.
+   * Returns the removal of jobs by a change, which needs force, also if not all jobs could be
+   * examined. Blocks for one {@link JobSearch}. Below feature level 2, a new filter leaves the
+   * scanned jobs alone.
    *
-   * @throws ServiceException {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, also if not all
-   *     could be examined, or a retriable error if they cannot be read
+   * <p>A job in flight counts, because it would not be retried. A dead letter does not, because the
+   * filter judges it only when it is redriven. A job on which the filter fails counts, because it
+   * would lose its due time and its turn as a dead letter.
+   *
+   * @throws ServiceException a retriable error if the jobs cannot be read
    */
-  public static void check(ServingCluster cluster, Queue before, Queue after, boolean isForced) {
-    if (isForced
-        || after.settings().filter().isEmpty()
+  static List<Consequence> find(ServingCluster cluster, Queue before, Queue after) {
+    if (after.settings().filter().isEmpty()
         || after.settings().filter().equals(before.settings().filter())
         || cluster.featureLevel() < FeatureLevel.V2_0) {
-      return;
+      return List.of();
     }
-    var removed = new FilteredJobs(cluster, ScannedQueues.filterOf(after).orElseThrow());
-    boolean isComplete = removed.countIn(ServedQueue.of(cluster, before, _ -> true).partitions());
-    if (removed.count > 0 || !isComplete) {
-      String jobs = QueueLosses.pluralize(removed.count, "unfinished job");
-      String effect =
-          removed.count == 0
-              ? "may remove unfinished jobs, because not all of them could be checked"
-              : "would remove " + (isComplete ? jobs : "at least " + jobs);
-      String detail =
-          "the new filter of %s %s: finish or cancel jobs, or %s"
-              .formatted(before.name(), effect, QueueLosses.USE_FORCE);
-      throw ServiceError.of(ErrorCode.DATA_LOSS_NOT_ALLOWED, detail).inField("force").exception();
-    }
+    // The search reads the events of all jobs except dead letters.
+    var search = new JobSearch(JobSelector.Matching.ALL, /* needsEvents= */ false);
+    var removed = new FilteredJobs(cluster, search, isExcludedBy(after));
+    boolean isComplete =
+        removed.countIn(
+            ServedQueue.of(cluster, before, kept -> after.consumes(kept.topic().name()))
+                .partitions());
+    var count = new Count(removed.count, "unfinished job", isComplete);
+    String format =
+        removed.count > 0
+            ? "The new filter would remove %s of %s."
+            : "The new filter may remove unfinished jobs of %2$s, because not all of them could be"
+                + " checked.";
+    return List.of(
+        Consequence.of(Kind.JOBS_FILTERED, count, List.of(before.name()), format).guarded());
   }
 
-  /** Returns whether {@link #check} rejects a change that is not forced. */
-  public static boolean needsForce(ServingCluster cluster, Queue before, Queue after) {
+  /**
+   * Counts the matching dead letters that the queue's filter would remove once they are redriven.
+   */
+  static Count countExcluded(ServedQueue queue, JobSelector.Matching selector) {
+    var search = new JobSearch(selector.in(JobState.DEAD), /* needsEvents= */ true);
+    var excluded = new FilteredJobs(queue.cluster(), search, isExcludedBy(queue.queue()));
+    boolean isComplete = excluded.countIn(queue.partitions());
+    return new Count(excluded.count, "dead letter", isComplete || excluded.count == 0);
+  }
+
+  /** Like {@link #countExcluded(ServedQueue, JobSelector.Matching)}, among jobs that were read. */
+  static Count countExcluded(ServedQueue queue, List<Job> jobs) {
+    Condition isExcluded = isExcludedBy(queue.queue());
+    var matcher = new JobMatcher(queue.cluster());
+    long count = 0;
     try {
-      check(cluster, before, after, /* isForced= */ false);
-      return false;
-    } catch (ServiceException e) {
-      return true;
+      for (Job job : jobs) {
+        if (job.state() == JobState.DEAD && isExcluded.holds(job, matcher)) {
+          count++;
+        }
+      }
+    } catch (LeaderCallException e) {
+      throw e.error().exception();
     }
+    return new Count(count, "dead letter");
+  }
+
+  /** Counts the waiting jobs of a key. */
+  static Count countWaiting(ServedQueue queue, ByteBuffer key) {
+    var selector =
+        new JobSelector.Matching(
+            Optional.empty(), Optional.of(key), Optional.empty(), Optional.empty());
+    var waiting =
+        new FilteredJobs(
+            queue.cluster(),
+            new JobSearch(selector, /* needsEvents= */ true),
+            (job, _) -> job.state().isWaiting());
+    boolean isComplete = waiting.countIn(queue.partitions());
+    return new Count(waiting.count, "waiting job", isComplete);
+  }
+
+  private static Condition isExcludedBy(Queue queue) {
+    Filter filter = ScannedQueues.filterOf(queue).orElseThrow();
+    return (job, matcher) ->
+        !matcher.matchesDecoded(
+            filter, job.event().partition().topic().name(), job.event().record());
   }
 
   /** Returns whether all jobs were examined. Those behind an open transaction cannot be. */
   private boolean countIn(List<QueuePartition> partitions) {
     boolean isComplete = true;
-    try {
-      for (QueuePartition partition : partitions) {
-        var counts =
-            LeaderRetry.call(
-                partition.cluster(), () -> partition.queryOrError(new QueueQuery.CountEvents()));
-        isComplete &= counts.unstable() == 0;
-        if (jobs.read(partition, matcher, reader -> search.search(reader, 0, this::add))
-            != QueueState.NEVER) {
-          return false;
-        }
+    for (QueuePartition partition : partitions) {
+      var counts =
+          LeaderRetry.call(
+              partition.cluster(), () -> partition.queryOrError(new QueueQuery.CountEvents()));
+      isComplete &= counts.unstable() == 0;
+      if (jobs.read(partition, matcher, reader -> search.search(reader, 0, this::add))
+          != QueueState.NEVER) {
+        return false;
       }
-    } catch (ServiceException e) {
-      throw e.error()
-          .withContext("without \"force\", the unfinished jobs must be counted")
-          .inField("force")
-          .exception();
     }
+
     return isComplete;
   }
 
-  /** The search reads the events of all jobs except dead letters. */
   private boolean add(JobSearch.Match match) throws IOException {
-    QueueEvent event = match.job().map(Job::event).orElse(null);
-    if (event != null
-        && !matcher.matchesDecoded(filter, event.partition().topic().name(), event.record())) {
+    if (match.job().isPresent() && condition.holds(match.job().get(), matcher)) {
       count++;
     }
     return true;

@@ -53,6 +53,14 @@ public sealed interface JobAction {
     return appliesTo(job.state());
   }
 
+  /** Returns the action's name in messages. */
+  default String verb() {
+    return switch (this) {
+      case SetDueTime _ -> equals(cancel()) ? "cancel" : "reschedule";
+      case Settle _ -> equals(redrive()) ? "redrive" : "discard";
+    };
+  }
+
   /** Returns the type of the action's audit entry. */
   default OperationType operation() {
     return switch (this) {

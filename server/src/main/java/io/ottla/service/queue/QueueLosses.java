@@ -1,14 +1,19 @@
 package io.ottla.service.queue;
 
+import com.google.common.collect.Maps;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.queue.JobCount;
@@ -18,8 +23,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -27,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The unfinished jobs and dead letters that an operation would remove from queues and webhooks.
- * Every such operation calls {@link #check} before it changes anything, except that an erasure uses
- * {@link ErasedJobs}. Immutable.
+ * Every such operation has {@link #find} as a guard of its {@link Preflight}, except that an
+ * erasure uses {@link ErasedJobs}. Immutable.
  *
  * <p>Counts reach to the log end offset, so they include the jobs behind an open transaction. They
  * also include events that a queue has yet to recognize as aborted or filtered. Counting blocks to
@@ -40,12 +43,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class QueueLosses {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLosses.class);
-  private static final int MAX_NAMED_QUEUES = 10;
-  public static final String USE_FORCE = "use force=true over HTTP, or --force in the CLI";
 
   private final ServingCluster cluster;
-  private final String operation;
-  private final String remedy;
 
   /** The affected partitions of queues, by the offset below which their jobs are removed. */
   private final Map<Long, List<QueuePartition>> partitionsByEndOffset;
@@ -57,21 +56,18 @@ public final class QueueLosses {
 
   private QueueLosses(
       ServingCluster cluster,
-      String operation,
-      String remedy,
       List<QueuePartition> partitions,
       ToLongFunction<QueuePartition> endOffset,
       boolean isRetention) {
     this.isRetention = isRetention;
     this.cluster = cluster;
-    this.operation = operation;
-    this.remedy = remedy;
+
     this.partitionsByEndOffset =
         partitions.stream().collect(Collectors.groupingBy(endOffset::applyAsLong));
   }
 
   public static QueueLosses ofTopicDeletion(ServingCluster cluster, Topic topic) {
-    return ofAllJobs(cluster, "deleting topic " + topic.name(), partitionsOf(cluster, topic));
+    return ofAllJobs(cluster, partitionsOf(cluster, topic));
   }
 
   /**
@@ -81,12 +77,7 @@ public final class QueueLosses {
    */
   public static QueueLosses ofEventDeletion(
       ServingCluster cluster, Topic topic, Map<Integer, Long> newStartOffsets) {
-    return ofJobsBelow(
-        cluster,
-        "deleting events of topic " + topic.name(),
-        topic,
-        newStartOffsets,
-        /* isRetention= */ false);
+    return ofJobsBelow(cluster, topic, newStartOffsets, /* isRetention= */ false);
   }
 
   /**
@@ -94,9 +85,9 @@ public final class QueueLosses {
    * QueueConstraints#expiringOffsets}. May block.
    */
   public static QueueLosses ofRetention(ServingCluster cluster, Topic topic, TopicConfig config) {
-    String operation = "lowering the retention of topic " + topic.name();
+
     Map<Integer, Long> offsets = QueueConstraints.expiringOffsets(cluster, topic, config);
-    return ofJobsBelow(cluster, operation, topic, offsets, /* isRetention= */ true);
+    return ofJobsBelow(cluster, topic, offsets, /* isRetention= */ true);
   }
 
   /** Returns the losses if a queue's definition is replaced by one that may lack some topics. */
@@ -106,56 +97,58 @@ public final class QueueLosses {
             before.sources().stream()
                 .filter(source -> after.source(source.topic()).isEmpty())
                 .toList());
-    String operation = "removing a topic from " + before.name();
-    return ofAllJobs(cluster, operation, partitionsOf(cluster, List.of(removed)));
+    return ofAllJobs(cluster, partitionsOf(cluster, List.of(removed)));
   }
 
   static QueueLosses ofQueueDeletion(ServingCluster cluster, Queue queue) {
-    return ofAllJobs(cluster, "deleting " + queue.name(), partitionsOf(cluster, List.of(queue)));
+    return ofAllJobs(cluster, partitionsOf(cluster, List.of(queue)));
   }
 
-  /** Only Kafka clients can reset a queue, and they cannot force that. */
-  static QueueLosses ofReset(QueuePartition partition, long offset) {
-    return new QueueLosses(
-        partition.cluster(),
-        "moving the start to offset " + offset,
-        "first delete the queue with force=true over HTTP, or with ottla queue delete --force",
-        List.of(partition),
-        _ -> offset,
-        /* isRetention= */ false);
+  /**
+   * Rejects a reset that would remove jobs. Only Kafka clients can reset a queue, and they cannot
+   * force that.
+   */
+  static void checkReset(QueuePartition partition, long offset) {
+    var losses =
+        new QueueLosses(
+            partition.cluster(), List.of(partition), _ -> offset, /* isRetention= */ false);
+    try {
+      new Preflight(partition.cluster().name(), "move the start of " + partition.queue().name())
+          .guard(losses::find)
+          .require(Consent.DEFAULT);
+    } catch (ServiceException e) {
+      throw e.error()
+          .withContext("a reset cannot be forced, unlike deleting the queue before it")
+          .exception();
+    }
   }
 
-  public static QueueLosses ofClusterDeletion(ServingCluster cluster) {
-    String operation = "deleting cluster " + cluster.name();
-    return ofAllJobs(cluster, operation, partitionsOf(cluster, cluster.view().queues()));
+  /** Returns all jobs of a cluster. */
+  public static QueueLosses ofCluster(ServingCluster cluster) {
+    return ofAllJobs(cluster, partitionsOf(cluster, cluster.view().queues()));
   }
 
-  /** Counts all present jobs, because those that the restore point has are not known yet. */
-  public static QueueLosses ofRewind(ServingCluster cluster) {
-    String operation = "rewinding cluster " + cluster.name();
-    return ofAllJobs(cluster, operation, partitionsOf(cluster, cluster.view().queues()));
+  private static QueueLosses ofAllJobs(ServingCluster cluster, List<QueuePartition> partitions) {
+    return new QueueLosses(cluster, partitions, _ -> QueueState.NEVER, /* isRetention= */ false);
   }
 
-  private static QueueLosses ofAllJobs(
-      ServingCluster cluster, String operation, List<QueuePartition> partitions) {
-    return new QueueLosses(
-        cluster, operation, USE_FORCE, partitions, _ -> QueueState.NEVER, /* isRetention= */ false);
+  /** Returns the jobs that depend on the order of a topic's keys or partitions. */
+  public static QueueLosses ofOrderedQueues(ServingCluster cluster, Topic topic) {
+    return ofAllJobs(
+        cluster,
+        partitionsOf(cluster, topic).stream()
+            .filter(partition -> partition.queue().settings().order() != QueueOrder.NONE)
+            .toList());
   }
 
   private static QueueLosses ofJobsBelow(
-      ServingCluster cluster,
-      String operation,
-      Topic topic,
-      Map<Integer, Long> endOffsets,
-      boolean isRetention) {
+      ServingCluster cluster, Topic topic, Map<Integer, Long> endOffsets, boolean isRetention) {
     List<QueuePartition> affected =
         partitionsOf(cluster, topic).stream()
             .filter(partition -> endOffsets.containsKey(partition.key().partition()))
             .toList();
     return new QueueLosses(
         cluster,
-        operation,
-        USE_FORCE,
         affected,
         partition -> endOffsets.getOrDefault(partition.key().partition(), 0L),
         isRetention);
@@ -174,82 +167,49 @@ public final class QueueLosses {
         .toList();
   }
 
-  /**
-   * Checks that the operation is forced, or removes no job.
-   *
-   * @throws ServiceException {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable
-   *     error if a partition is unavailable for longer than an election
-   */
-  public void check(boolean isForced) {
-    if (isForced || partitionsByEndOffset.isEmpty()) {
-      return;
-    }
-    try {
-      LeaderRetry.run(cluster, this::requireNoJobs);
-    } catch (ServiceException e) {
-      throw e.error().inField("force").exception();
-    }
+  /** Returns the removal of the jobs, which needs force. Fails like {@link #countByQueue}. */
+  public List<Consequence> find() {
+    return describe(countByQueue());
   }
 
-  private void requireNoJobs() {
-    JobCount total = JobCount.NONE;
-    SortedSet<String> queues = new TreeSet<>();
-    for (Count count : countAll()) {
-      if (count.jobs() instanceof ServiceResult.Rejected<?>(ServiceError error)
-          && stillExists(count.partition())) {
-        throw error
-            .withContext("without \"force\", the unfinished jobs must be counted")
-            .exception();
-      }
+  /**
+   * Counts the jobs by the name of their queue.
+   *
+   * @throws ServiceException a retriable error if a partition is unavailable for longer than an
+   *     election
+   */
+  public Map<String, JobCount> countByQueue() {
+    Map<String, JobCount> byQueue = new HashMap<>();
+    for (Count count : LeaderRetry.call(cluster, this::countAllOrFail)) {
+      Queue queue = count.partition().queue();
       JobCount jobs = count.jobs().toOptional().orElse(JobCount.NONE);
-      if (isRetention && count.partition().queue().webhook().isEmpty()) {
-        jobs = new JobCount(0, jobs.dead());
-      }
-      if (jobs.total() > 0) {
-        total = total.plus(jobs);
-        queues.add(count.partition().queue().name());
-      }
+      boolean sparesUnfinished = isRetention && queue.webhook().isEmpty();
+      byQueue.merge(
+          queue.name(), sparesUnfinished ? new JobCount(0, jobs.dead()) : jobs, JobCount::plus);
     }
-    if (!queues.isEmpty()) {
-      throw reject(total, queues).exception();
-    }
+    return byQueue;
+  }
+
+  static List<Consequence> describe(Map<String, JobCount> byQueue) {
+    String format = "This would remove %s of %s.";
+    return List.of(
+        Consequence.ofEach(
+                Kind.JOBS_REMOVED,
+                Maps.transformValues(byQueue, JobCount::unfinished),
+                "unfinished job",
+                format)
+            .guarded(),
+        Consequence.ofEach(
+                Kind.DEAD_LETTERS_REMOVED,
+                Maps.transformValues(byQueue, JobCount::dead),
+                "dead letter",
+                format)
+            .guarded());
   }
 
   private boolean stillExists(QueuePartition partition) {
     return cluster.view().queueOfSource(partition.key().sourceId()).isPresent()
         && cluster.view().topic(partition.topic().id()).isPresent();
-  }
-
-  /** Returns the error of {@link #check} for the jobs that {@link ErasedJobs} has counted. */
-  static ServiceException rejectErasure(
-      ServingCluster cluster, Topic topic, JobCount total, SortedSet<String> queues) {
-    return ofAllJobs(cluster, "erasing these keys from topic " + topic.name(), List.of())
-        .reject(total, queues)
-        .inField("force")
-        .exception();
-  }
-
-  /** Also logs the reason, because some Kafka responses have no field for it. */
-  private ServiceError reject(JobCount total, SortedSet<String> queues) {
-    String names = queues.stream().limit(MAX_NAMED_QUEUES).collect(Collectors.joining(", "));
-    String detail =
-        "%s would remove %s and %s of %s: finish or cancel jobs and discard dead letters, or %s"
-            .formatted(
-                operation,
-                pluralize(total.unfinished(), "unfinished job"),
-                pluralize(total.dead(), "dead letter"),
-                queues.size() > MAX_NAMED_QUEUES ? names + ", ..." : names,
-                remedy);
-    LOG.warn(
-        "refused to remove jobs: cluster={} queue={} reason={}",
-        cluster.name(),
-        queues.first(),
-        detail);
-    return ServiceError.of(ErrorCode.DATA_LOSS_NOT_ALLOWED, detail);
-  }
-
-  static String pluralize(long count, String noun) {
-    return count + " " + noun + (count == 1 ? "" : "s");
   }
 
   private List<Count> countAll() {
@@ -267,6 +227,10 @@ public final class QueueLosses {
    * Like {@link #countBySource}, but fails with a retriable error if a partition is unavailable.
    */
   public Map<Long, Long> countAllBySource() {
+    return sumBySource(countAllOrFail());
+  }
+
+  private List<Count> countAllOrFail() {
     List<Count> counts = countAll();
     for (Count count : counts) {
       if (count.jobs() instanceof ServiceResult.Rejected<?>(ServiceError error)
@@ -274,7 +238,7 @@ public final class QueueLosses {
         throw error.exception();
       }
     }
-    return sumBySource(counts);
+    return counts;
   }
 
   /** Counts the jobs in the available partitions, by the id of each source that has any. */

@@ -39,6 +39,7 @@ public final class ResendEvents {
   private final boolean canPlan;
   private final LogSearch search;
   private long count;
+  private long beforeStart;
   private long pending;
   private long cancelled;
   private long maybeCancelled;
@@ -65,11 +66,13 @@ public final class ResendEvents {
    * The result of one request.
    *
    * @param count the number of events that were returned to the queue, or would be in a dry run
+   * @param beforeStart how many of those precede the queue's start in their partition
    * @param next present if the range must be continued with another request
    * @see Resend.Plan
    */
   public record Resent(
       long count,
+      long beforeStart,
       long pending,
       long cancelled,
       long maybeCancelled,
@@ -161,7 +164,7 @@ public final class ResendEvents {
   }
 
   private Resent progress(Optional<QueuePosition> next) {
-    return new Resent(count, pending, cancelled, maybeCancelled, next);
+    return new Resent(count, beforeStart, pending, cancelled, maybeCancelled, next);
   }
 
   private Resent resendAll(ServedQueue queue, QueuePosition from) {
@@ -205,7 +208,14 @@ public final class ResendEvents {
     }
     Resend.Plan plan =
         isDryRun ? plan(partition, offsets) : partition.resend(new Resend.InScope(offsets, scope));
+    long start =
+        partition
+            .queue()
+            .source(partition.topic().name())
+            .orElseThrow()
+            .startOffset(partition.topic(), partition.key().partition());
     count += plan.offsets().size();
+    beforeStart += plan.offsets().stream().filter(offset -> offset < start).count();
     pending += plan.pending();
     cancelled += plan.cancelled();
     maybeCancelled += plan.maybeCancelled();

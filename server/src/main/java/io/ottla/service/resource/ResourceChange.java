@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +26,9 @@ import java.util.stream.Stream;
  */
 public record ResourceChange(
     String kind, String name, boolean isCreation, List<FieldChange> fields) {
+  private static final List<TopicSetting> COMPACTION_DELAYS =
+      List.of(TopicSetting.MIN_COMPACTION_LAG_MS, TopicSetting.DELETE_RETENTION_MS);
+
   /**
    * The change of one field, with its values as text.
    *
@@ -40,6 +44,15 @@ public record ResourceChange(
     Map<String, String> values = new LinkedHashMap<>();
     fields.forEach(field -> values.put(field.name(), field.after().orElse("(none)")));
     return values;
+  }
+
+  /** Describes the update for {@link Plan#action}. */
+  public String action() {
+    String values =
+        newValues().entrySet().stream()
+            .map(field -> field.getKey() + ": " + field.getValue())
+            .collect(Collectors.joining(", "));
+    return "change " + kind + " " + name + (fields.isEmpty() ? "" : " (" + values + ")");
   }
 
   public static ResourceChange creation(String kind, String name, Map<String, Object> fields) {
@@ -91,7 +104,17 @@ public record ResourceChange(
     return new ResourceChange("schedule", after.name(), false, fields);
   }
 
-  private static Set<String> fieldsThatLoseData(TopicConfig before, TopicConfig after) {
+  /** Returns whether compaction could delete events that it has kept so far. */
+  public static boolean compactsMore(TopicConfig before, TopicConfig after) {
+    return after.compacted()
+        && (!before.compacted()
+            || COMPACTION_DELAYS.stream()
+                .anyMatch(
+                    setting -> isLowered(before.longValue(setting), after.longValue(setting))));
+  }
+
+  /** Returns the fields whose change lets a topic keep fewer events. */
+  public static Set<String> fieldsThatLoseData(TopicConfig before, TopicConfig after) {
     Set<String> fields = new HashSet<>();
     if ((after.compacted() && !before.compacted())
         || (after.retentionEnabled() && !before.retentionEnabled())) {
@@ -103,8 +126,7 @@ public record ResourceChange(
     if (after.retentionEnabled() && isLowered(before.retentionBytes(), after.retentionBytes())) {
       fields.add("retention_bytes");
     }
-    for (TopicSetting setting :
-        List.of(TopicSetting.MIN_COMPACTION_LAG_MS, TopicSetting.DELETE_RETENTION_MS)) {
+    for (TopicSetting setting : COMPACTION_DELAYS) {
       if (after.compacted() && isLowered(before.longValue(setting), after.longValue(setting))) {
         fields.add(ManifestFields.nameOf(setting));
       }

@@ -2,7 +2,11 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
@@ -175,15 +179,31 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
    * Aborts an open transaction at an operator's request and fences its producer. Fails with {@code
    * TRANSACTION_NOT_FOUND} if the id has no open transaction.
    */
-  public void abort(ServingCluster cluster, String transactionalId) {
+  public void abort(ServingCluster cluster, String transactionalId, Consent consent) {
     var audit =
         AuditedOperation.begin(OperationType.TRANSACTION_ABORT, transactionalId).in(cluster.name());
     TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
-    audit.run(() -> LeaderRetry.run(cluster, () -> forceAbort(coordinator, transactionalId)));
+    String message =
+        "This would discard the events and offsets of the open transaction, and fence its"
+            + " producer.";
+    var preflight =
+        new Preflight(cluster.name(), "abort the transaction of " + transactionalId)
+            .with(Consequence.of(Kind.DATA_DELETED, message));
+    audit.run(() ->
+        LeaderRetry.run(
+            cluster,
+            () -> forceAbort(coordinator, transactionalId, () -> preflight.require(consent))));
   }
 
-  private static void forceAbort(TransactionCoordinator coordinator, String transactionalId) {
-    Optional<TransactionalId> id = coordinator.state().table().find(transactionalId);
+  private static void forceAbort(
+      TransactionCoordinator coordinator, String transactionalId, Runnable preflight) {
+    Optional<TransactionalId> id =
+        coordinator
+            .state()
+            .table()
+            .find(transactionalId)
+            .filter(TransactionalId::hasOpenTransaction);
+    id.ifPresent(_ -> preflight.run());
     TransactionOutcome outcome =
         id.isPresent()
             ? coordinator.submitStep(

@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.verification.CheckCluster;
@@ -321,7 +322,7 @@ class SegmentCorruptionTest {
       publish(deployment, 30);
       awaitReplica(deployment, 1);
       awaitReplica(deployment, 3);
-      new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH, Consent.FORCE);
 
       ClusterCheck check = checkTopic(deployment);
 
@@ -428,7 +429,7 @@ class SegmentCorruptionTest {
 
   /** Crashes a broker, deletes its data, and publishes one event while it is down. */
   private void loseReplica(TestDeployment deployment, int broker) throws IOException {
-    new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH);
+    new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH, Consent.FORCE);
     Path directory = data.resolve("c1/broker-" + broker);
     for (String subdirectory : List.of("raft", "checkpoints", "topics")) {
       new SystemDisk().deleteTree(directory.resolve(subdirectory));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.platform.result.Consent;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
@@ -42,7 +43,7 @@ class ClusterDeletionTest {
         }
       });
 
-      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", Consent.DEFAULT))
           .isInstanceOf(UncheckedIOException.class);
 
       events.publish(deployment, 5);
@@ -51,7 +52,7 @@ class ClusterDeletionTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       events.awaitAll(deployment);
-      new Clusters(deployment.deployment()).delete("c1", false);
+      new Clusters(deployment.deployment()).delete("c1", Consent.DEFAULT);
       assertThat(data.resolve("c1")).doesNotExist();
     }
   }
@@ -66,7 +67,7 @@ class ClusterDeletionTest {
       });
       var clusters = new Clusters(deployment.deployment());
 
-      assertThatThrownBy(() -> clusters.delete("c1", false))
+      assertThatThrownBy(() -> clusters.delete("c1", Consent.DEFAULT))
           .isInstanceOf(UncheckedIOException.class);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(
@@ -77,7 +78,7 @@ class ClusterDeletionTest {
               assertThat(offline.state()).isEqualTo(OfflineCluster.OfflineState.DELETING));
 
       disk.setFault((operation, path) -> {});
-      clusters.delete("c1", false);
+      clusters.delete("c1", Consent.DEFAULT);
       assertThat(data.resolve("c1")).doesNotExist();
       assertThat(
               new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
@@ -95,7 +96,7 @@ class ClusterDeletionTest {
           throw new IOException("No space left on device");
         }
       });
-      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", Consent.DEFAULT))
           .isInstanceOf(UncheckedIOException.class);
     }
 

@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
@@ -65,7 +66,7 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       publish(deployment, 30);
 
-      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH, Consent.FORCE);
       publish(deployment, 30);
       new Clusters(deployment.deployment()).startBroker("c1", 1);
       publish(deployment, 30);
@@ -83,7 +84,8 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       for (int broker = 1; broker <= 3; broker++) {
         publish(deployment, 10);
-        new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CLEAN);
+        new Clusters(deployment.deployment())
+            .stopBroker("c1", broker, StopMode.CLEAN, Consent.FORCE);
         publish(deployment, 10);
         new Clusters(deployment.deployment()).startBroker("c1", broker);
       }
@@ -103,8 +105,8 @@ class ClusterFaultsTest {
       awaitEqualReplicas(deployment);
       var clusters = new Clusters(deployment.deployment());
 
-      clusters.stopBroker("c1", 2, StopMode.CRASH);
-      clusters.stopBroker("c1", 3, StopMode.CRASH);
+      clusters.stopBroker("c1", 2, StopMode.CRASH, Consent.FORCE);
+      clusters.stopBroker("c1", 3, StopMode.CRASH, Consent.FORCE);
       await().until(() -> new Readiness(deployment.deployment()).reasonsNotReady().size() == 4);
       ServiceError error = error(tryPublish(deployment, "refused", Duration.ofMillis(300)));
       Map<String, String> readable = readAll(deployment);
@@ -128,7 +130,7 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       publish(deployment, 30);
 
-      new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH, Consent.FORCE);
       for (int i = 0; i < 40; i++) {
         publishLarge(deployment);
       }

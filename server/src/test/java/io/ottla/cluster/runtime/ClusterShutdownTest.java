@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import java.io.IOException;
@@ -28,7 +29,7 @@ class ClusterShutdownTest {
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.createCluster("c1", 3);
       var clusters = new Clusters(deployment.deployment());
-      clusters.stopBroker("c1", 2, StopMode.CLEAN);
+      clusters.stopBroker("c1", 2, StopMode.CLEAN, Consent.FORCE);
       Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       Path directory = cluster.brokers().get(1).directory();
       disk.setFault((operation, path) -> {

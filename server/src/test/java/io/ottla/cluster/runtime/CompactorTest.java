@@ -13,6 +13,7 @@ import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
@@ -119,7 +120,7 @@ class CompactorTest {
       awaitEqualFiles(deployment);
       assertThat(readTable(deployment)).isEqualTo(expectedTable);
 
-      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH, Consent.FORCE);
       clockOffsetMs.addAndGet(2 * TOMBSTONE_RETENTION.toMillis());
       publish(deployment, 90);
       compactor(deployment).sweep();
@@ -255,7 +256,7 @@ class CompactorTest {
 
       // The same must hold for a replica that is reopened after compaction was disabled.
       alter(deployment, CleanupPolicy.DELETE);
-      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CLEAN);
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CLEAN, Consent.FORCE);
       new Clusters(deployment.deployment()).startBroker("c1", 1);
       deployment.awaitReady();
       assertThat(fetchOffsets(fetcher, 0, 1_000)).isEqualTo(fetchOffsets(newFetcher, 0, 1_000));

@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -99,7 +100,7 @@ class DeploymentTest {
   void neverReusesClusterNumber() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
-      new Clusters(deployment.deployment()).delete("c1", false);
+      new Clusters(deployment.deployment()).delete("c1", Consent.DEFAULT);
       assertThat(data.resolve("c1")).doesNotExist();
     }
 

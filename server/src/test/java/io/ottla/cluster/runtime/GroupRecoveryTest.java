@@ -14,6 +14,7 @@ import io.ottla.cluster.runtime.broker.Broker;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -96,7 +97,7 @@ class GroupRecoveryTest {
       var clusters = new Clusters(deployment.deployment());
       // Crash broker 1 last, so that it has the entries of the elections caused by the first crash.
       for (int broker = brokers; broker >= 1; broker--) {
-        clusters.stopBroker("c1", broker, StopMode.CRASH);
+        clusters.stopBroker("c1", broker, StopMode.CRASH, Consent.FORCE);
         if (broker == 3) {
           deployment.awaitReady();
         }
@@ -385,7 +386,7 @@ class GroupRecoveryTest {
       deployment.createTopic("t", 3);
       events.publish(deployment, 20);
       awaitAllApplied(deployment, 3);
-      new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH, Consent.FORCE);
       deployment.awaitReady();
       events.publish(deployment, 20);
       awaitAllApplied(deployment, 2);

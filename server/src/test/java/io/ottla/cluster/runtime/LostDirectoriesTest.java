@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
@@ -94,9 +95,9 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("cluster delete --log-directory c1"));
 
       var clusters = new Clusters(deployment.deployment());
-      assertThat(errorOf(() -> clusters.delete("c1", false)).code())
+      assertThat(errorOf(() -> clusters.delete("c1", Consent.DEFAULT)).code())
           .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
-      clusters.deleteOffline("c1");
+      clusters.deleteOffline("c1", Consent.DEFAULT);
 
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady()).isEmpty();
     }
@@ -118,13 +119,13 @@ class LostDirectoriesTest {
     try (var deployment = TestDeployment.open(data)) {
       var clusters = new Clusters(deployment.deployment());
 
-      assertThat(errorOf(() -> clusters.deleteOffline("orders-v2")).code())
+      assertThat(errorOf(() -> clusters.deleteOffline("orders-v2", Consent.DEFAULT)).code())
           .isEqualTo(ErrorCode.CLUSTER_NOT_FOUND);
-      clusters.delete("orders", false);
+      clusters.delete("orders", Consent.DEFAULT);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(deployment.deployment().offlineClusters()).hasSize(1);
 
-      clusters.deleteOffline("orders");
+      clusters.deleteOffline("orders", Consent.DEFAULT);
       assertThat(deployment.deployment().offlineClusters()).isEmpty();
     }
   }
@@ -198,7 +199,7 @@ class LostDirectoriesTest {
       deployment.awaitReady();
       var clusters = new Clusters(deployment.deployment());
       for (int broker = 1; broker <= 2; broker++) {
-        clusters.stopBroker("c1", broker, StopMode.CLEAN);
+        clusters.stopBroker("c1", broker, StopMode.CLEAN, Consent.FORCE);
         new SystemDisk().deleteTree(data.resolve("c1/broker-" + broker));
         clusters.startBroker("c1", broker);
         AckedEvents.awaitInSync(deployment, "c1", broker);
@@ -370,7 +371,9 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("log_directory c2 is damaged"));
       events.awaitAll(deployment);
       assertNoFallbackToHealthyCluster(deployment);
-      assertThat(errorOf(() -> new Clusters(deployment.deployment()).delete("c2", false)).code())
+      assertThat(
+              errorOf(() -> new Clusters(deployment.deployment()).delete("c2", Consent.DEFAULT))
+                  .code())
           .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     }
     assertThat(data.resolve("c2/broker-1/raft")).exists();
@@ -422,7 +425,7 @@ class LostDirectoriesTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
       deletedNumber = createAndGetNumber(deployment, "deleted");
-      new Clusters(deployment.deployment()).delete("deleted", false);
+      new Clusters(deployment.deployment()).delete("deleted", Consent.DEFAULT);
     }
     Files.delete(data.resolve("deployment.json"));
     Files.delete(data.resolve("deployment.copy"));

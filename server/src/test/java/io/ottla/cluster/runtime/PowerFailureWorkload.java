@@ -11,6 +11,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.MirroredDisk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.JournalMirror;
 import io.ottla.replication.RaftBroker;
@@ -269,7 +270,7 @@ final class PowerFailureWorkload {
 
   private static void restart(
       Clusters clusters, int broker, StopMode mode, int downtimeMs, long endNanos) {
-    ServiceResult.of(() -> clusters.stopBroker(CLUSTER, broker, mode));
+    ServiceResult.of(() -> clusters.stopBroker(CLUSTER, broker, mode, Consent.FORCE));
     pause(downtimeMs, endNanos);
     ServiceResult.of(() -> clusters.startBroker(CLUSTER, broker));
   }
@@ -299,7 +300,7 @@ final class PowerFailureWorkload {
             .resolve(layout.groups().get(group).id().toString())
             .resolve("current");
     Disk disk = new MirroredDisk(modelDisk);
-    ServiceResult.of(() -> clusters.stopBroker(CLUSTER, broker, StopMode.CRASH));
+    ServiceResult.of(() -> clusters.stopBroker(CLUSTER, broker, StopMode.CRASH, Consent.FORCE));
     lostReplica = new LostReplica(broker, group, journal);
     history.markDeleted(journal);
     try {

@@ -10,6 +10,7 @@ import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -66,13 +67,13 @@ class RetrySafetyTest {
 
       nowMs.addAndGet(5_000);
       assertThat(resendAll(deployment, producer)).isEqualTo(originalResults);
-      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH, Consent.FORCE);
       assertThat(resendAll(deployment, producer))
           .as("after a leader change")
           .isEqualTo(originalResults);
       new Clusters(deployment.deployment()).startBroker("c1", 1);
       checkpoint(deployment);
-      new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH, Consent.FORCE);
       new Clusters(deployment.deployment()).startBroker("c1", 2);
       assertThat(resendAll(deployment, producer))
           .as("after a checkpoint")
@@ -108,7 +109,7 @@ class RetrySafetyTest {
     try (var deployment = TestDeployment.open(config())) {
       deployment.awaitReady();
       AckedEvents.awaitInSync(deployment, "c1", 2);
-      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH, Consent.FORCE);
 
       assertThat(resendAll(deployment, producer)).isEqualTo(originalResults);
       assertThat(eventCount(deployment)).isEqualTo(20);

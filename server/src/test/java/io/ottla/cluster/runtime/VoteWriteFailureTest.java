@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.serving.append.Event;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
@@ -41,7 +42,7 @@ class VoteWriteFailureTest {
       assertThat(publish(deployment, HangTimeout.DURATION)).isInstanceOf(ServiceResult.Ok.class);
       List<Path> blockers = blockVoteWrites();
 
-      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH, Consent.FORCE);
       await()
           .during(Duration.ofSeconds(3))
           .until(() ->

@@ -288,7 +288,7 @@ class ClustersTest {
                 "PATCH",
                 "/topic/liked",
                 "{\"partitions\":4,\"compression\":\"none\",\"max_record_bytes\":9,"
-                    + "\"segment_bytes\":65536,\"cleanup_policy\":\"delete,compact\"}")
+                    + "\"segment_bytes\":65536,\"cleanup_policy\":\"delete,compact\",\"force\":true}")
             .ok(200);
     api.send("PATCH", "/topic/liked", "{\"partitions\":3}")
         .problem(422, "partitions_cannot_shrink");

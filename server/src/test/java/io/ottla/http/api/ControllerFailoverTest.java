@@ -422,7 +422,10 @@ class ControllerFailoverTest {
     try (Socket socket = connect(isForwarded ? oldController % 3 + 1 : oldController)) {
       var stop =
           CompletableFuture.supplyAsync(
-              () -> nodes.api(oldController).post(broker + "/stop", "{\"mode\":\"crash\"}"),
+              () ->
+                  nodes
+                      .api(oldController)
+                      .post(broker + "/stop?force=true", "{\"mode\":\"crash\"}"),
               Thread::startVirtualThread);
 
       await().pollInterval(Duration.ofMillis(1)).until(() -> hasNoLocalLeader(c1));
@@ -510,7 +513,7 @@ class ControllerFailoverTest {
   private static void removeLeadership(int node) {
     nodes.moveController();
     Cluster c1 = cluster(node, "c1").orElseThrow();
-    controller().post("/cluster/c1/brokers/" + node + "/stop", "{}").ok(200);
+    controller().post("/cluster/c1/brokers/" + node + "/stop?force=true", "{}").ok(200);
     awaitTrue(() -> hasNoLocalLeader(c1));
   }
 

@@ -23,7 +23,7 @@ class DeletionInOutageTest {
     assertThat(api.get("/topic/t").ok(200).at("/partition_details/0/replicas"))
         .hasToString("[1,2,3]");
     for (int broker = 5; broker <= 6; broker++) {
-      api.post("/cluster/c1/brokers/" + broker + "/stop", "").ok(200);
+      api.post("/cluster/c1/brokers/" + broker + "/stop?force=true", "").ok(200);
     }
 
     JsonNode problem = api.send("DELETE", "/topic/t", "").problem(503, "no_leader");

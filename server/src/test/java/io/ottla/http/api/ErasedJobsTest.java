@@ -43,7 +43,8 @@ class ErasedJobsTest {
 
     Api.Response rejection = queue.send("POST", "/topic/$/erasures", "{'keys':['ann']}");
     rejection.problem(409, "data_loss_not_allowed");
-    assertThat(rejection.text()).contains("4 unfinished jobs and 1 dead letter of " + queue.name());
+    assertThat(rejection.text())
+        .contains("4 unfinished jobs of " + queue.name(), "1 dead letter of " + queue.name());
     JsonNode erasure = erase(",'force':true");
 
     assertThat(erasure.get("cancelled_jobs").asInt()).isEqualTo(5);

@@ -203,7 +203,8 @@ class EventIdsTest {
       for (int batchSize : new int[] {1, 2, 3, 5}) {
         publishers.add(executor.submit(() -> publishUpTo(120, batchSize, offsets)));
       }
-      api.post("/cluster/c1/brokers/" + leader + "/stop", "{\"mode\":\"crash\"}").ok(200);
+      api.post("/cluster/c1/brokers/" + leader + "/stop?force=true", "{\"mode\":\"crash\"}")
+          .ok(200);
       for (Future<?> publisher : publishers) {
         publisher.get();
       }

@@ -149,7 +149,7 @@ class FilterChangesTest {
     queue.send("POST", "/manifest", "{" + yaml + ",'force':true}").ok(200);
 
     assertThat(plan.at("/changes/0/fields/0/data_loss").asBoolean()).isTrue();
-    assertThat(problem.get("detail").asString()).contains("would remove 1 unfinished job:");
+    assertThat(problem.get("detail").asString()).contains("would remove 1 unfinished job of");
     assertThat(queue.settleNext("accept").asInt()).isEqualTo(2);
   }
 

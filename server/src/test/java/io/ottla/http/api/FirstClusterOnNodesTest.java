@@ -9,6 +9,7 @@ import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -106,8 +107,8 @@ class FirstClusterOnNodesTest {
     var manifest = new Manifest(List.of(), List.of(entry), List.of(), List.of(), List.of());
     var first = startAndAwaitBlocked(this::ensureCluster);
     var applied =
-        startAndAwaitBlocked(
-            () -> services.manifests(Permissions.ALL).apply(Optional.empty(), manifest, false));
+        startAndAwaitBlocked(() ->
+            services.manifests(Permissions.ALL).apply(Optional.empty(), manifest, Consent.DEFAULT));
     var created = startAndAwaitBlocked(() -> new Topics(controller).create(topic("t")));
 
     freeDefaultDirectory();

@@ -44,7 +44,7 @@ class IdleQueueTest {
   void queueIsNotReportedAsIdleWhileOnePartitionHasNoLeader() {
     queue.send("PATCH", "/topic/$", "{'partitions':6}").ok(200);
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
-    changeSecondCell("stop");
+    changeSecondCell("stop?force=true");
     try {
       assertThat(queue.send("POST", "/queue/$/take", "{}").ok(200).get("events")).isEmpty();
       assertThat(take("'wait_ms':0").ok(503).get("retriable").asBoolean()).isTrue();

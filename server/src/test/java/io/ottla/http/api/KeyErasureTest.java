@@ -709,7 +709,7 @@ class KeyErasureTest {
               assertThat(
                       ErasureTest.filesContaining(data.resolve("c/broker-1"), ErasableTopic.SECRET))
                   .anyMatch(file -> file.toString().endsWith(".log")));
-      topic.send("POST", "/cluster/c/brokers/1/stop", "{}").ok(200);
+      topic.send("POST", "/cluster/c/brokers/1/stop?force=true", "{}").ok(200);
       topic.publish(0, 1);
       id = topic.startErasure();
       assertThat(topic.awaitErasure(id)).isEqualTo(4);

@@ -283,7 +283,7 @@ class LostCellTest {
   /** Stops a broker of the first cell once it has everything that is committed so far. */
   private void stopBrokerOnceInSync(Api api, int broker) {
     IntStream.rangeClosed(0, 3).forEach(group -> awaitInSync(broker, group));
-    api.post("/cluster/c1/brokers/%d/stop".formatted(broker), "{}").ok(200);
+    api.post("/cluster/c1/brokers/%d/stop?force=true".formatted(broker), "{}").ok(200);
   }
 
   private void awaitInSync(int broker, int group) {

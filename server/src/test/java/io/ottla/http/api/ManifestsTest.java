@@ -76,7 +76,7 @@ class ManifestsTest {
         """;
     String unlimited =
         "queues: [{name: limited, rate_limit: null, max_in_flight: null, priorities: {}, fair:"
-            + " no}]";
+            + " no, max_per_key: null}]";
     send("", limited).ok(200);
 
     assertThat(changes(send("", limited))).isEmpty();
@@ -284,7 +284,11 @@ class ManifestsTest {
       Api.Response planned = send("dry_run=true", yaml);
       assertThat(export("")).as(description).isEqualTo(before);
 
-      assertThat(send("force=true", yaml)).as(description).isEqualTo(planned);
+      Api.Response applied = send("force=true", yaml);
+      assertThat(applied.status()).as(description).isEqualTo(planned.status());
+      assertThat(MAPPER.readTree(applied.text()))
+          .as(description)
+          .isEqualTo(MAPPER.readTree(planned.text()).asObject().without("plan"));
 
       if (planned.status() == 200) {
         assertThat(changes(send("", yaml))).as(description).isEmpty();

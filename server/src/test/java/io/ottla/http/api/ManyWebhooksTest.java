@@ -5,6 +5,7 @@ import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -78,7 +79,7 @@ class ManyWebhooksTest {
   void listDoesNotWaitForAWebhookThatWasDeletedMeanwhile() {
     createWebhookWithTopic("deleted");
     ServedQueue webhook = find("deleted");
-    queues().delete(webhook, true);
+    queues().delete(webhook, Consent.FORCE);
     await().until(() -> ServiceResult.of(webhook::counts).toOptional().isEmpty());
 
     ServiceError error =

@@ -178,8 +178,8 @@ class MetricsTest {
   void leaderlessGroupDoesNotHideOtherMetrics() {
     api.post("/cluster", "{\"name\":\"broken\"}").ok(201);
     api.post("/topic", "{\"name\":\"unled\",\"cluster\":\"broken\"}").ok(201);
-    api.post("/cluster/broken/brokers/2/stop", "{\"mode\":\"crash\"}").ok(200);
-    api.post("/cluster/broken/brokers/3/stop", "{\"mode\":\"crash\"}").ok(200);
+    api.post("/cluster/broken/brokers/2/stop?force=true", "{\"mode\":\"crash\"}").ok(200);
+    api.post("/cluster/broken/brokers/3/stop?force=true", "{\"mode\":\"crash\"}").ok(200);
 
     await()
         .untilAsserted(() -> {

@@ -85,8 +85,11 @@ class NodesTest {
   @Test
   void stoppedBrokerMakesOnlyItsOwnNodeNotReady() {
     int stopped = nodes.controllerId() % 3 + 1;
-    eventually(
-        () -> nodes.api(stopped).post("/cluster/c1/brokers/" + stopped + "/stop", "{}").ok(200));
+    eventually(() ->
+        nodes
+            .api(stopped)
+            .post("/cluster/c1/brokers/" + stopped + "/stop?force=true", "{}")
+            .ok(200));
 
     String reasons =
         nodes.api(stopped).get("/health/ready?scope=node").problem(503, "not_ready").toString();

@@ -186,7 +186,9 @@ class OpenApiTest {
             .get("consumer_id")
             .asString();
     for (int broker = 1; broker <= 3; broker++) {
-      client.post("/cluster/moving/brokers/" + broker + "/stop", "{\"mode\":\"crash\"}").ok(200);
+      client
+          .post("/cluster/moving/brokers/" + broker + "/stop?force=true", "{\"mode\":\"crash\"}")
+          .ok(200);
       client.post("/cluster/moving/brokers/" + broker + "/start", "{}").ok(200);
       await().until(() -> client.get("/health/ready").status() == 200);
     }

@@ -135,7 +135,7 @@ class ProblemsTest {
   void resourcesWithoutALeaderAreReportedAsNotChecked() {
     post("/topic", "{'cluster':'c10','name':'down','partitions':1}").ok(201);
     post("/queue", "{'cluster':'c10','name':'down','topics':['down']}").ok(201);
-    post("/cluster/c10/brokers/1/stop", "{}").ok(200);
+    post("/cluster/c10/brokers/1/stop?force=true", "{}").ok(200);
     try {
       assertThat(codes("cluster=c10")).startsWith("cluster_unavailable").contains("broker_down");
       assertThat(api.get("/problems?cluster=c10").ok(200).at("/problems/0").toString())

@@ -25,7 +25,11 @@ import tools.jackson.databind.JsonNode;
 final class QueueFixture extends AppenderBase<ILoggingEvent>
     implements BeforeEachCallback, AfterEachCallback {
   private static final List<Logger> LOGGERS =
-      Stream.of("cluster.maintenance.QueueLossLog", "cluster.maintenance.scan", "service.queue")
+      Stream.of(
+              "cluster.maintenance.QueueLossLog",
+              "cluster.maintenance.scan",
+              "service.queue",
+              "kafka.request")
           .map(name -> (Logger) LoggerFactory.getLogger("io.ottla." + name))
           .toList();
 
@@ -54,7 +58,7 @@ final class QueueFixture extends AppenderBase<ILoggingEvent>
 
   @Override
   protected void append(ILoggingEvent event) {
-    if (event.getFormattedMessage().contains("queue=" + queueName)) {
+    if (event.getFormattedMessage().contains(queueName)) {
       warnings.add(event.getFormattedMessage());
     }
   }

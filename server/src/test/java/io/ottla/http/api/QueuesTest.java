@@ -325,7 +325,8 @@ class QueuesTest {
       ack("'reject':" + take("").get("lease"));
       job = take("'id':'w'");
       int leader = api.get("/topic/" + name).ok(200).findValue("leader").asInt();
-      send("POST", "/cluster/main/brokers/" + leader + "/stop", "{'mode':'crash'}").ok(200);
+      send("POST", "/cluster/main/brokers/" + leader + "/stop?force=true", "{'mode':'crash'}")
+          .ok(200);
       await().until(() -> api.get(path).status() == 200);
       assertThat(counts()).isEqualTo("ready=1 in_flight=1 scheduled=1 dead=1");
     }

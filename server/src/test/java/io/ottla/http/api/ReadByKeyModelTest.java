@@ -268,7 +268,7 @@ class ReadByKeyModelTest {
      * The broker writes no final checkpoint, and all that the process knows of the index is lost.
      */
     private void crashAndRestart() throws IOException {
-      server.api().post("/cluster/c/brokers/1/stop", "{\"mode\":\"crash\"}").ok(200);
+      server.api().post("/cluster/c/brokers/1/stop?force=true", "{\"mode\":\"crash\"}").ok(200);
       close();
       start();
       await().until(() -> server.api().get("/health/ready").status() == 200);

@@ -230,7 +230,9 @@ class RemovedJobsModelTest {
     int dead = sparesAll ? 0 : Collections.frequency(removed, State.DEAD);
     if (unfinished + dead > 0) {
       assertRefused(
-          operation, endOffset, "%d unfinished jobs? and %d dead".formatted(unfinished, dead));
+          operation,
+          endOffset,
+          mention(unfinished, "unfinished job") + mention(dead, "dead letter"));
       assertCounters();
     }
     if (operation == Operation.MOVE_START && unfinished + dead == 0) {
@@ -246,8 +248,13 @@ class RemovedJobsModelTest {
     }
   }
 
+  /** Returns a lookahead for a message that has the count, or does not mention what is absent. */
+  private static String mention(int count, String noun) {
+    return count > 0 ? "(?=.* %d %s)".formatted(count, noun) : "(?!.*\\d %s)".formatted(noun);
+  }
+
   private void assertRefused(Operation operation, int endOffset, String counts) {
-    String message = ".* " + counts + ".*force.*";
+    String message = counts + ".*force.*";
     if (operation != Operation.MOVE_START) {
       JsonNode problem =
           sendOverHttp(operation, endOffset, false).problem(409, "data_loss_not_allowed");

@@ -205,7 +205,9 @@ class RetentionHoldsTest {
 
     JsonNode problem =
         queue.send("PATCH", "/topic/$", "{'retention_ms':1}").problem(409, "data_loss_not_allowed");
-    assertThat(problem.get("detail").asString()).contains("0 unfinished jobs and 1 dead letter");
+    assertThat(problem.get("detail").asString())
+        .contains("1 dead letter")
+        .doesNotContain("unfinished job");
 
     queue.send("DELETE", "/queue/$?force=true", "").ok(204);
     createPausedWebhook();

@@ -112,7 +112,13 @@ class ThrottledQueuesTest {
         .containsExactly("big", "big", "big", "small");
     queue.awaitFields("in_flight=4 blocked=1997");
     assertThat(queue.get("/queue/$").at("/blocked_keys/0/key").asString()).isEqualTo("big");
-    assertThat(queue.send("PATCH", "/queue/$", "{'fair':false}").ok(200).get("ready").asInt())
+    queue.send("PATCH", "/queue/$", "{'fair':false}").invalid("max_per_key");
+    assertThat(
+            queue
+                .send("PATCH", "/queue/$", "{'fair':false,'max_per_key':null}")
+                .ok(200)
+                .get("ready")
+                .asInt())
         .isEqualTo(1997);
   }
 

@@ -32,7 +32,7 @@ class UnhandledEventsTest {
 
     assertThat(problem.get("detail").asString())
         .contains(
-            "2 unfinished jobs and 1 dead letter", "cancel jobs", "discard dead letters", "force");
+            "2 unfinished jobs", "1 dead letter", "cancel jobs", "discard dead letters", "force");
     queue.awaitFields("ready=1 scheduled=1 dead=1");
     queue.send("DELETE", "/topic/$?force=true", "").ok(204);
     queue.awaitFields("status=no_topic expired=3");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.TestTime;
+import io.ottla.platform.result.Consent;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
@@ -258,7 +259,7 @@ class WaitingAgeTest {
 
       for (int broker = 1; broker <= 3; broker++) {
         advance(ofMinutes(10));
-        three.services().clusters().stopBroker("c3", broker, StopMode.CRASH);
+        three.services().clusters().stopBroker("c3", broker, StopMode.CRASH, Consent.FORCE);
 
         assertAges(three.api(), ofMinutes(10L * broker));
         three.services().clusters().startBroker("c3", broker);

@@ -42,7 +42,7 @@ class WebhookSendersTest {
     send("POST", "/events", "{'topic':'$','value':1,'delay_ms':3600000}").ok(201);
     awaitActiveSenders(1);
 
-    api.post("/cluster/c1/brokers/1/stop", "{}").ok(200);
+    api.post("/cluster/c1/brokers/1/stop?force=true", "{}").ok(200);
     try {
       awaitActiveSenders(0);
     } finally {

@@ -351,17 +351,17 @@ class WebhooksTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/queue/$", "/webhook/$"})
-  void defaultRetryPolicyFollowsOrderingAndCustomPolicyStays(String path) {
+  void orderChoosesTheDefaultRetryPolicyOnlyAtCreation(String path) {
     assertThat(retryPolicy(createWebhook(",'order':'partition'")))
         .containsExactly(10, 1000, 60_000);
     assertThat(retryPolicy(send("PATCH", path, "{'order':'none'}").ok(200)))
-        .containsExactly(40, 1000, 3_600_000);
+        .containsExactly(10, 1000, 60_000);
 
     send("PATCH", path, "{'retry_backoff_ms':5,'retry_backoff_max_ms':7}").ok(200);
     send("PATCH", path, "{'retry_backoff_ms':8}").invalid("retry_backoff_ms");
 
     assertThat(retryPolicy(send("PATCH", path, "{'order':'partition'}").ok(200)))
-        .containsExactly(40, 5, 7);
+        .containsExactly(10, 5, 7);
   }
 
   @Test

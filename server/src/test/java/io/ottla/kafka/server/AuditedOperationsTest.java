@@ -75,7 +75,7 @@ class AuditedOperationsTest {
         failed token.create /quiet grants=[produce:a] id=* token_exists
       POST /token {'name':'quiet','s3cr3t':'s3cr3t'}
         failed request / invalid_request
-      DELETE /token/quiet
+      DELETE /token/quiet?force=true
         changed token.revoke /quiet id=*
       DELETE /token/ottla_12345678_s3cr3t78901234567890123456789012
         failed token.revoke /ottla_12345678_(hidden) token_not_found
@@ -191,7 +191,7 @@ class AuditedOperationsTest {
         changed cluster.alter c2/c2 kafka_port=*
       PATCH /cluster/c2?num_brokers=6
         failed cluster.split c2/c2 num_brokers=6 *
-      POST /cluster/c2/brokers/1/stop?mode=crash
+      POST /cluster/c2/brokers/1/stop?mode=crash&force=true
         changed broker.stop c2/1 mode=crash
       POST /cluster/c2/brokers/1/start
         changed broker.start c2/1

@@ -12,6 +12,7 @@ import io.ottla.cluster.serving.listener.KafkaAddress;
 import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
@@ -212,7 +213,7 @@ class BrokerPortsTest {
     assertThat(initialPorts).hasSize(3).allMatch(BrokerPortsTest::isListening);
     assertThat(cluster.kafkaAddress()).contains("kafka.test:" + initialPorts.getFirst());
 
-    services.clusters().stopBroker("c1", 2, StopMode.CRASH);
+    services.clusters().stopBroker("c1", 2, StopMode.CRASH, Consent.FORCE);
     await().until(() -> !isListening(initialPorts.get(1)));
     assertThat(openPorts(describe("c1"))).containsExactly(initialPorts.get(0), initialPorts.get(2));
 
@@ -353,7 +354,7 @@ class BrokerPortsTest {
         assertThat(admin.describeCluster().nodes().get())
             .extracting(node -> node.id() + " " + node.host() + ":" + node.port())
             .containsExactly("1 " + address);
-        services.clusters().stopBroker("c1", 1, StopMode.CRASH);
+        services.clusters().stopBroker("c1", 1, StopMode.CRASH, Consent.FORCE);
       }
     }
 
@@ -387,7 +388,7 @@ class BrokerPortsTest {
   void deletingClusterClosesItsPorts() {
     List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    services.clusters().delete("c1", false);
+    services.clusters().delete("c1", Consent.DEFAULT);
 
     await().until(() -> !isListening(initialPorts.getFirst()));
   }

@@ -11,6 +11,7 @@ import io.ottla.cluster.serving.listener.KafkaAddress;
 import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.TestServices;
@@ -159,7 +160,7 @@ class TopicDeclarationTest {
     }
     topics.forEach((factor, topic) -> awaitIsr(topic, factor));
 
-    services.clusters().stopBroker("c1", 2, StopMode.CRASH);
+    services.clusters().stopBroker("c1", 2, StopMode.CRASH, Consent.FORCE);
     try {
       topics.forEach((factor, topic) -> awaitIsr(topic, Math.min(factor, 2)));
     } finally {

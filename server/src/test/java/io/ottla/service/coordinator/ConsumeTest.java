@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -259,7 +260,12 @@ class ConsumeTest {
     value(fixture.tryCommit(consumerId));
     var reset =
         new CommitRequest.Reset(
-            Optional.empty(), group, topic, Optional.of(new StartFrom.Earliest()), List.of());
+            Optional.empty(),
+            group,
+            topic,
+            Optional.of(new StartFrom.Earliest()),
+            List.of(),
+            Consent.DEFAULT);
     assertThat(errorOf(() -> fixture.commitService.commit(reset)).code())
         .isEqualTo(ErrorCode.GROUP_ACTIVE);
 
@@ -324,7 +330,12 @@ class ConsumeTest {
         List.of("consumer-" + nextConsumerId, "consumer-0" + (nextConsumerId - 1), "consumer-")) {
       var reset =
           new CommitRequest.Reset(
-              Optional.empty(), group, topic, Optional.of(new StartFrom.Latest()), List.of());
+              Optional.empty(),
+              group,
+              topic,
+              Optional.of(new StartFrom.Latest()),
+              List.of(),
+              Consent.DEFAULT);
       assertThat(errorOf(() -> fixture.commitService.commit(reset)).code())
           .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
     }

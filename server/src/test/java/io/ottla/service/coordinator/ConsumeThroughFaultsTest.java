@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
@@ -85,7 +86,8 @@ class ConsumeThroughFaultsTest {
                   fixture.coordinators.runtimeFor(cluster(fixture), first.group()).polls(),
                   consumerId));
 
-      new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
+      new Clusters(fixture.deployment.deployment())
+          .stopBroker("c1", leader, StopMode.CRASH, Consent.FORCE);
       for (int partition = 0; partition < 3; partition++) {
         fixture.publish("t", partition, "c" + partition);
       }
@@ -119,7 +121,8 @@ class ConsumeThroughFaultsTest {
       long consumerId = first.consumerId();
       int leader = coordinatorBroker(fixture, first.group());
 
-      new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
+      new Clusters(fixture.deployment.deployment())
+          .stopBroker("c1", leader, StopMode.CRASH, Consent.FORCE);
 
       var commitRequest = new CommitRequest.UpToCursor(consumerId, first.cursor());
       assertThat(fixture.commitService.commit(commitRequest).committed()).hasSize(3);
@@ -136,7 +139,8 @@ class ConsumeThroughFaultsTest {
       long consumerId = first.consumerId();
       int leader = coordinatorBroker(fixture, first.group());
 
-      new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
+      new Clusters(fixture.deployment.deployment())
+          .stopBroker("c1", leader, StopMode.CRASH, Consent.FORCE);
 
       assertThat(fixture.describeGroups.describe(Optional.empty(), first.group()).partitions())
           .hasSize(3);

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.security.authorization.Owner;
@@ -138,7 +139,9 @@ class ConsumerClockTest {
       fixture.pausedNanos.addAndGet(Duration.ofMinutes(1).toNanos());
       fixture.nowMs.addAndGet(Duration.ofMinutes(1).toMillis());
 
-      assertThat(errorOf(() -> fixture.deleteGroup.delete(Optional.empty(), "g")).code())
+      assertThat(
+              errorOf(() -> fixture.deleteGroup.delete(Optional.empty(), "g", Consent.DEFAULT))
+                  .code())
           .isEqualTo(ErrorCode.GROUP_ACTIVE);
     }
   }

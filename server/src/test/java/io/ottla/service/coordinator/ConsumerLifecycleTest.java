@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.ConsumerDescription;
@@ -306,7 +307,7 @@ class ConsumerLifecycleTest {
   }
 
   private void deleteGroup() {
-    fixture.deleteGroup.delete(Optional.empty(), group);
+    fixture.deleteGroup.delete(Optional.empty(), group, Consent.DEFAULT);
   }
 
   private static SeekResult seek(long id, int partition, long offset) {

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -172,7 +173,7 @@ class DeletionDuringReadTest {
     try (PendingReads reads = new PendingReads()) {
       reads.awaitPollWaiting();
 
-      new Clusters(fixture.deployment.deployment()).delete("c1", false);
+      new Clusters(fixture.deployment.deployment()).delete("c1", Consent.DEFAULT);
 
       reads.assertAllFailWith(ErrorCode.NOT_READY);
     }

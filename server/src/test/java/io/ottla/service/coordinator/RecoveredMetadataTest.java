@@ -19,6 +19,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.Clusters;
@@ -355,7 +356,8 @@ class RecoveredMetadataTest {
           .until(() -> findJournalContaining(id, LAST_ENTRY_MARKER).isPresent());
     }
     for (int broker = 1; broker <= brokers; broker++) {
-      new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH);
+      new Clusters(fixture.deployment.deployment())
+          .stopBroker("c1", broker, StopMode.CRASH, Consent.FORCE);
     }
     for (int broker = 1; broker <= brokers; broker++) {
       Path journal = findJournalContaining(broker, text).orElseThrow();

@@ -11,6 +11,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
@@ -243,7 +244,8 @@ class RecoveredPartitionTest {
           .until(() -> findJournalContaining(brokerId, lastText).isPresent());
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
-      new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH);
+      new Clusters(fixture.deployment.deployment())
+          .stopBroker("c1", broker, StopMode.CRASH, Consent.FORCE);
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
       corruptJournal(broker, corruptText);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -197,7 +198,7 @@ class StreamsTest {
         int leader = awaitLeader(cluster.dataGroup(coordinatorGroup));
 
         new Clusters(isolated.deployment.deployment())
-            .stopBroker("c1", leader, Clusters.StopMode.CRASH);
+            .stopBroker("c1", leader, Clusters.StopMode.CRASH, Consent.FORCE);
         isolated.publish("t", 0, "b0");
         isolated.publish("t", 1, "b1");
         isolated.publish("t", 2, "b2");

@@ -124,7 +124,7 @@ final class Deployment implements AutoCloseable {
     switch (fault) {
       case BROKER_CRASH ->
           newClient()
-              .post(brokerPath(broker) + "/stop", Api.object().put("mode", "crash"))
+              .post(brokerPath(broker) + "/stop?force=true", Api.object().put("mode", "crash"))
               .expect(200);
       case KILL -> nodeOf(broker).kill();
       case PAUSE -> nodeOf(broker).signal("STOP");

@@ -166,7 +166,7 @@ record BaseDeployment(Variant inSync, Variant lagging, Path staleCopy) {
 
     void stopBroker(int brokerId) throws IOException, InterruptedException {
       try (Api api = server.api()) {
-        String path = "/cluster/" + CLUSTER + "/brokers/" + brokerId + "/stop";
+        String path = "/cluster/" + CLUSTER + "/brokers/" + brokerId + "/stop?force=true";
         api.post(path, Api.object().put("mode", "clean")).expect(200);
       }
     }

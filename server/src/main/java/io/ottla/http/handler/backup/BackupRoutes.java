@@ -8,6 +8,7 @@ import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.problem.Problem;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -183,9 +184,9 @@ public final class BackupRoutes {
 
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */
   private Reply delete(Request request) {
-    boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
-    services.deleteBackup().delete(request.pathParameter(0), isForced);
-    return Reply.noContent();
+    return Plans.noContent(
+        request.fields(Plans.fields("force")),
+        consent -> services.deleteBackup().delete(request.pathParameter(0), consent));
   }
 
   record LeasesJson(List<LeaseJson> leases) {}
@@ -209,9 +210,12 @@ public final class BackupRoutes {
 
   /** {@code DELETE /backup/{name}/leases/{holder}}: retires a holder that will never run again. */
   private Reply retire(Request request) {
-    request.fields(Set.of());
-    services.deleteBackup().retire(request.pathParameter(0), request.pathParameter(1));
-    return Reply.noContent();
+    return Plans.noContent(
+        request.fields(Plans.fields()),
+        consent ->
+            services
+                .deleteBackup()
+                .retire(request.pathParameter(0), request.pathParameter(1), consent));
   }
 
   record BackupProgressJson(String phase, long doneBytes, long totalBytes) {}
@@ -235,7 +239,7 @@ public final class BackupRoutes {
    * changes.
    */
   private Reply backUp(Request request) {
-    Fields fields = request.fields(Set.of("to", "take_over", "accept_loss"));
+    Fields fields = request.fields(Plans.fields("to", "take_over", "accept_loss"));
     Optional<BucketUrl> to = parseLocation(request, fields, "to");
     boolean takesOver = fields.bool("take_over").orElse(false);
     boolean acceptsLoss = fields.bool("accept_loss").orElse(false);
@@ -244,14 +248,19 @@ public final class BackupRoutes {
           takesOver ? "take_over" : "accept_loss", "cannot be combined with \"to\"");
     }
     String cluster = request.pathParameter(0);
-    CreateBackup.CompletedBackup backup =
-        to.isPresent()
-            ? services.createBackup().backUpTo(cluster, to.get())
-            : services.createBackup().backUp(cluster, takesOver, acceptsLoss);
-    return Reply.json(
-        200,
-        new RestorePointJson(
-            backup.cluster(), backup.restorePoint(), backup.time(), backup.lost()));
+    return Plans.reply(
+        fields,
+        consent -> {
+          services.createBackup().preflight(cluster, acceptsLoss).require(consent);
+          CreateBackup.CompletedBackup backup =
+              to.isPresent()
+                  ? services.createBackup().backUpTo(cluster, to.get())
+                  : services.createBackup().backUp(cluster, takesOver, acceptsLoss);
+          return Reply.json(
+              200,
+              new RestorePointJson(
+                  backup.cluster(), backup.restorePoint(), backup.time(), backup.lost()));
+        });
   }
 
   record RestoresJson(List<RestoreJson> restores) {}

@@ -2,11 +2,15 @@ package io.ottla.http.handler.manifest;
 
 import static io.ottla.security.authorization.Action.OPERATE;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Plan;
 import io.ottla.platform.yaml.YamlNode;
 import io.ottla.service.Services;
 import io.ottla.service.admin.manifest.Manifest;
@@ -37,7 +41,15 @@ public final class ManifestRoutes {
         Route.listing("/manifest", this::export).requires(OPERATE));
   }
 
-  record ChangesJson(List<ChangeJson> changes, int unchanged) {}
+  record ChangesJson(
+      List<ChangeJson> changes,
+      int unchanged,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Plan> plan) {
+    static ChangesJson of(Manifest manifest, List<ResourceChange> changes, Optional<Plan> plan) {
+      return new ChangesJson(
+          changes.stream().map(ChangeJson::of).toList(), manifest.size() - changes.size(), plan);
+    }
+  }
 
   record ChangeJson(String action, String kind, String name, List<FieldJson> fields) {
     static ChangeJson of(ResourceChange change) {
@@ -57,20 +69,20 @@ public final class ManifestRoutes {
 
   /** {@code POST /manifest}: creates or updates the declared resources. */
   private Reply apply(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "yaml", "dry_run", "force"));
+    Fields fields = request.fields(Plans.fields("cluster", "yaml", "force"));
     Optional<String> cluster = fields.text("cluster");
-    boolean isDryRun = fields.bool("dry_run").orElse(false);
-    boolean isForced = fields.bool("force").orElse(false);
+    Consent consent = Plans.consentOf(fields);
     Manifest manifest = ManifestParser.parse(fields.requiredText("yaml"));
 
     Manifests manifests = services.manifests(request.permissions());
-    List<ResourceChange> changes =
-        isDryRun
-            ? manifests.dryRun(cluster, manifest)
-            : manifests.apply(cluster, manifest, isForced);
-    int unchanged = manifest.size() - changes.size();
+    if (consent instanceof Consent.DryRun) {
+      Manifests.DryRun dryRun = manifests.dryRun(cluster, manifest);
+      return Reply.json(
+          200, ChangesJson.of(manifest, dryRun.changes(), Optional.of(dryRun.plan())));
+    }
     return Reply.json(
-        200, new ChangesJson(changes.stream().map(ChangeJson::of).toList(), unchanged));
+        200,
+        ChangesJson.of(manifest, manifests.apply(cluster, manifest, consent), Optional.empty()));
   }
 
   record ExportJson(String yaml) {}

@@ -24,7 +24,7 @@ public final class DeliveryFields {
 
   /**
    * Returns a function that applies the fields of a request, and leaves the other settings
-   * unchanged. Null removes a setting, and the maximum per key goes with fair turns.
+   * unchanged. Null removes a setting.
    */
   static UnaryOperator<DeliverySettings> parseUpdate(Fields fields) {
     Optional<RateLimit> rateLimit =
@@ -41,7 +41,7 @@ public final class DeliveryFields {
                 ? priorities
                 : current.priorities(),
             fair.orElse(current.fair()),
-            maxPerKey.orElse(fair.orElse(true) ? current.maxPerKey() : 0));
+            maxPerKey.orElse(current.maxPerKey()));
   }
 
   private static RateLimit parseRate(Fields rate) {

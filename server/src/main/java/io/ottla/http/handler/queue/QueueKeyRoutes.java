@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.EventContent;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -21,7 +22,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** Reports and clears the backlog of a key, in a queue that is ordered by key. Thread-safe. */
 public final class QueueKeyRoutes {
@@ -80,22 +80,20 @@ public final class QueueKeyRoutes {
   }
 
   private Reply clear(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "topic", "key", "key_base64"));
+    Fields fields = request.fields(Plans.fields("cluster", "topic", "key", "key_base64"));
     fields.rejectNull("topic");
-    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, MANAGE_QUEUE);
-    Optional<String> topic = fields.text("topic");
-    if (topic.isPresent()) {
-      queue = queue.filtered(partition -> partition.topic().name().equals(topic.get()));
-      if (queue.partitions().isEmpty()) {
-        throw fields.invalid("topic", "is not a topic of this queue");
-      }
-    }
+    ServedQueue queue =
+        JobSelectors.narrow(fields, QueueRoutes.findQueue(services, request, fields, MANAGE_QUEUE));
     ByteBuffer key = fields.key().orElseThrow(() -> fields.missing("key"));
     if (fields.hasPlainTextKey()) {
       validateTextKey(fields, queue, key);
     }
-    ClearKeyResult cleared = ScannedQueues.clearKey(queue, key);
-    return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
+    return Plans.reply(
+        fields,
+        consent -> {
+          ClearKeyResult cleared = ScannedQueues.clearKey(queue, key, consent);
+          return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
+        });
   }
 
   /** Rejects text that is not a blocked key, and may stand for a key with a schema id. */

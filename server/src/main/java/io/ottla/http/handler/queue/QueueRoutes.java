@@ -9,9 +9,11 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceException;
@@ -213,7 +215,7 @@ public final class QueueRoutes {
       Queues queues, Fields fields, QueueSettings defaults, Optional<Webhook> webhook) {
     String name = fields.requiredText("name");
     List<String> topics = parseTopics(fields);
-    QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
+    QueueSettings settings = Queues.initialSettings(defaults, parseSettingsUpdate(fields));
     return queues.create(fields.text("cluster"), name, topics, settings, webhook);
   }
 
@@ -230,10 +232,9 @@ public final class QueueRoutes {
 
   /**
    * Returns a function that applies the settings in the request and leaves the others unchanged.
-   * The exception is a default retry policy, which follows a change of {@code order}.
    */
   public static UnaryOperator<QueueSettings> parseSettingsUpdate(Fields fields) {
-    Optional<Long> fromMs = fields.startFrom("from").map(QueueRoutes::fromMs);
+    Optional<Long> fromMs = parseFrom(fields);
     var leaseMs =
         fields.integer("lease_ms", QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
     var timeLimitMs = fields.integer("time_limit_ms", 0, QueueSettings.MAX_TIME_LIMIT_MS);
@@ -251,13 +252,7 @@ public final class QueueRoutes {
     return current -> {
       Optional<String> newFilter = filter.or(current::filter).filter(text -> !text.isEmpty());
       boolean staysStrict = newFilter.equals(current.filter()) && !current.missingIsNull();
-      QueueOrder newOrder = order.orElse(current.order());
-      boolean hasDefaultRetry =
-          current.retry().equals(RetryPolicy.defaults(current.orderedByPartition()));
-      RetryPolicy retry =
-          hasDefaultRetry
-              ? RetryPolicy.defaults(newOrder == QueueOrder.PARTITION)
-              : current.retry();
+      RetryPolicy retry = current.retry();
       return new QueueSettings(
           fromMs.orElse(current.fromMs()),
           leaseMs.orElse(current.leaseMs()),
@@ -265,7 +260,7 @@ public final class QueueRoutes {
               maxDeliveries.orElse(retry.maxDeliveries()),
               backoffMs.orElse(retry.backoffMs()),
               backoffMaxMs.orElse(retry.backoffMaxMs())),
-          newOrder,
+          order.orElse(current.order()),
           paused.orElse(current.paused()),
           newFilter,
           timeLimitMs.orElse(current.timeLimitMs()),
@@ -298,6 +293,10 @@ public final class QueueRoutes {
       throw fields.invalid("owner", "must be an owner as shown by GET /caller, such as token:shop");
     }
     return owner;
+  }
+
+  private static Optional<Long> parseFrom(Fields fields) {
+    return fields.startFrom("from").map(QueueRoutes::fromMs);
   }
 
   private static long fromMs(StartFrom from) {
@@ -360,7 +359,10 @@ public final class QueueRoutes {
                 "paused",
                 "topics",
                 "owner",
-                "force"));
+                "from",
+                "force",
+                "dry_run",
+                "confirm"));
     UnaryOperator<QueueSettings> update = parseSettingsUpdate(fields);
     ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
     for (String field : List.of("lease_ms", "time_limit_ms")) {
@@ -373,23 +375,51 @@ public final class QueueRoutes {
     UnaryOperator<Queue> change =
         current ->
             current.with(update.apply(current.settings())).with(owner.orElse(current.owner()));
-    boolean isForced = fields.bool("force").orElse(false);
-    ServedQueue saved =
-        fields.has("topics")
-            ? queues.alter(fields.text("cluster"), queue, parseTopics(fields), change, isForced)
-            : queues.alterAndSubscribe(queue, List.of(), change, isForced);
-    if (fields.bool("paused").equals(Optional.of(false))) {
-      ThrottledQueues.endHold(saved);
+    return Plans.reply(
+        fields,
+        consent -> {
+          ServedQueue saved = alter(queues, queue, fields, change, consent);
+          if (fields.bool("paused").equals(Optional.of(false))) {
+            ThrottledQueues.endHold(saved);
+          }
+          return Reply.json(200, AlteredJson.of(toSavedJson(request, saved), queue, saved));
+        });
+  }
+
+  /** Applies a change, and the fields {@code topics} and {@code from}. */
+  public static ServedQueue alter(
+      Queues queues,
+      ServedQueue queue,
+      Fields fields,
+      UnaryOperator<Queue> change,
+      Consent consent) {
+    Optional<Long> fromMs = parseFrom(fields);
+    if (fields.has("topics")) {
+      // The queue keeps its own start position.
+      UnaryOperator<Queue> keepingStart =
+          current -> {
+            Queue changed = change.apply(current);
+            return changed.with(changed.settings().withFromMs(current.settings().fromMs()));
+          };
+      return queues.alter(
+          fields.text("cluster"),
+          queue,
+          new Queues.Subscription(parseTopics(fields), fromMs),
+          keepingStart,
+          consent);
     }
-    return Reply.json(200, AlteredJson.of(toSavedJson(request, saved), queue, saved));
+    if (fromMs.isPresent()) {
+      throw fields.invalid("from", "applies to added topics, so it requires \"topics\"");
+    }
+    return queues.alterAndSubscribe(queue, Queues.Subscription.to(List.of()), change, consent);
   }
 
   private Reply delete(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "force"));
-    boolean isForced = fields.bool("force").orElse(false);
-    ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
-    services.queues(request.permissions(), MANAGE_QUEUE).delete(queue, isForced);
-    return Reply.noContent();
+    Fields fields = request.fields(Plans.fields("cluster", "force"));
+    Queues queues = services.queues(request.permissions(), MANAGE_QUEUE);
+    return Plans.noContent(
+        fields,
+        consent -> queues.delete(findQueue(services, request, fields, MANAGE_QUEUE), consent));
   }
 
   /** Looks up the queue named in the path and authorizes the action on it. */

@@ -3,17 +3,22 @@ package io.ottla.http.handler.queue;
 import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 import static io.ottla.security.authorization.Action.MANAGE_WEBHOOK;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.json.KnownFields;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Plan;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
+import io.ottla.service.queue.JobPlans;
 import io.ottla.service.queue.QueuePosition;
 import io.ottla.service.queue.ResendEvents;
 import io.ottla.service.queue.ResendEvents.Resent;
@@ -29,7 +34,8 @@ public final class ResendRoutes {
   private static final List<String> RANGE_FIELDS =
       List.of("since", "until", "filter", "except_filter", "limit", "cursor");
   private static final KnownFields FIELDS =
-      KnownFields.of(Set.of("cluster", "topic", "partition", "offset", "dry_run", "force"))
+      KnownFields.of(Set.of("cluster", "topic", "partition", "offset", "force"))
+          .and(Plans.FIELDS)
           .and(Set.copyOf(RANGE_FIELDS));
 
   private final Services services;
@@ -47,12 +53,16 @@ public final class ResendRoutes {
   }
 
   record ResentJson(
-      long count, long pending, long cancelled, long maybeCancelled, Optional<String> nextCursor) {}
+      long count,
+      long pending,
+      long cancelled,
+      long maybeCancelled,
+      Optional<String> nextCursor,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Plan> plan) {}
 
   private Reply resend(Request request, Action action) {
     Fields fields = request.fields(FIELDS);
-    fields.rejectNull(
-        "topic", "partition", "offset", "since", "until", "filter", "except_filter", "dry_run");
+    fields.rejectNull("topic", "partition", "offset", "since", "until", "filter", "except_filter");
     ServedQueue found = QueueRoutes.findQueue(services, request, fields, action);
     if (action == MANAGE_WEBHOOK && found.queue().webhook().isEmpty()) {
       throw new ServiceException(ErrorCode.QUEUE_NOT_FOUND, "this queue is not a webhook");
@@ -60,15 +70,14 @@ public final class ResendRoutes {
     ServedQueue queue = JobSelectors.narrow(fields, found);
     Paging paging = PAGING.of(queue.queue().name());
     boolean isDryRun = fields.bool("dry_run").orElse(false);
-    Resent resent =
-        fields.has("offset")
-            ? resendOne(queue, fields, isDryRun)
-            : ResendEvents.range(
-                queue,
-                parseRange(fields),
-                paging.parseCursor(fields, QueuePosition::parse).orElse(QueuePosition.START),
-                Paging.parseLimit(fields),
-                isDryRun);
+    QueuePosition position =
+        paging.parseCursor(fields, QueuePosition::parse).orElse(QueuePosition.START);
+    int limit = Paging.parseLimit(fields);
+    Preflight preflight =
+        JobPlans.ofResend(
+            queue, from -> resend(queue, fields, from, Paging.MAX_LIMIT, /* isDryRun= */ true));
+    Optional<Plan> plan = Plans.beforeFirstPage(fields, preflight);
+    Resent resent = resend(queue, fields, position, limit, isDryRun);
     return Reply.json(
         200,
         new ResentJson(
@@ -76,7 +85,15 @@ public final class ResendRoutes {
             resent.pending(),
             resent.cancelled(),
             resent.maybeCancelled(),
-            resent.next().map(QueuePosition::key).map(paging::cursorOf)));
+            resent.next().map(QueuePosition::key).map(paging::cursorOf),
+            plan));
+  }
+
+  private static Resent resend(
+      ServedQueue queue, Fields fields, QueuePosition from, int limit, boolean isDryRun) {
+    return fields.has("offset")
+        ? resendOne(queue, fields, isDryRun)
+        : ResendEvents.range(queue, parseRange(fields), from, limit, isDryRun);
   }
 
   private static Resent resendOne(ServedQueue queue, Fields fields, boolean isDryRun) {

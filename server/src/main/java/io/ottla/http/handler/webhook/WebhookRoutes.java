@@ -11,6 +11,7 @@ import io.ottla.http.codec.SummaryView;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
 import io.ottla.http.routing.Deduplication;
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -278,7 +279,9 @@ public final class WebhookRoutes {
   }
 
   private Reply alter(Request request) {
-    Fields fields = request.fields(withSettingFields("paused", "new_secret", "force"));
+    Fields fields =
+        request.fields(
+            withSettingFields("paused", "new_secret", "from", "force", "dry_run", "confirm"));
     UnaryOperator<QueueSettings> settingsUpdate = QueueRoutes.parseSettingsUpdate(fields);
     boolean generatesSecret = fields.bool("new_secret").orElse(false);
     if (generatesSecret && fields.has("secret")) {
@@ -293,26 +296,22 @@ public final class WebhookRoutes {
             current
                 .with(settingsUpdate.apply(current.settings()))
                 .with(update.applyTo(current.webhook()));
-    boolean isForced = fields.bool("force").orElse(false);
-    ServedQueue saved =
-        fields.has("topics")
-            ? managedQueues(request)
-                .alter(
-                    fields.text("cluster"),
-                    queue,
-                    QueueRoutes.parseTopics(fields),
-                    change,
-                    isForced)
-            : managedQueues(request).alterAndSubscribe(queue, List.of(), change, isForced);
-    WebhookJson json = QueueRoutes.describeSaved(saved, ready -> toJson(request, ready, true));
-    return Reply.json(200, QueueRoutes.AlteredJson.of(json, queue, saved));
+    return Plans.reply(
+        fields,
+        consent -> {
+          ServedQueue saved =
+              QueueRoutes.alter(managedQueues(request), queue, fields, change, consent);
+          WebhookJson json =
+              QueueRoutes.describeSaved(saved, ready -> toJson(request, ready, true));
+          return Reply.json(200, QueueRoutes.AlteredJson.of(json, queue, saved));
+        });
   }
 
   private Reply delete(Request request) {
-    Fields fields = request.fields(Set.of("cluster", "force"));
-    boolean isForced = fields.bool("force").orElse(false);
-    managedQueues(request).delete(find(request, fields, MANAGE_WEBHOOK), isForced);
-    return Reply.noContent();
+    Fields fields = request.fields(Plans.fields("cluster", "force"));
+    return Plans.noContent(
+        fields,
+        consent -> managedQueues(request).delete(find(request, fields, MANAGE_WEBHOOK), consent));
   }
 
   record AttemptListJson(List<AttemptJson> attempts, Optional<String> nextCursor) {}

@@ -2,8 +2,10 @@ package io.ottla.kafka.handler.group;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -31,6 +33,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
       try {
         delete(call, groupId);
       } catch (ServiceException e) {
+        ErrorCodes.logRefusal(e.error());
         result.setErrorCode(GroupErrors.of(e.code()).code());
       }
       results.add(result);
@@ -48,7 +51,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
       ServedQueue queue =
           audit.precheck(
               () -> call.services().shareMembers().requireNoMembers(queues.find(cluster, groupId)));
-      queues.delete(queue, /* isForced= */ false);
+      queues.delete(queue, Consent.DEFAULT);
     } else {
       call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId);
     }

@@ -4,6 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.TrimTopic;
 import io.ottla.state.metadata.Topic;
@@ -63,13 +64,14 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
             partition.offset() == HIGH_WATERMARK
                 ? OptionalLong.empty()
                 : OptionalLong.of(partition.offset()),
-            /* isForced= */ false);
+            Consent.DEFAULT);
     try {
       Administration.checkDeadline(deadlineNanos);
       Administration.authorize(call, topicName);
       return result.setLowWatermark(
           call.services().trimTopic().trim(request).getFirst().startOffset());
     } catch (ServiceException e) {
+      ErrorCodes.logRefusal(e.error());
       // This request goes to the partition's leader, so the controller's errors do not apply.
       return result
           .setLowWatermark(INVALID_LOW_WATERMARK)

@@ -8,10 +8,17 @@ import io.ottla.cluster.backup.restore.BackupCopier;
 import io.ottla.cluster.backup.restore.RestorePointSummary;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Count;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
+import io.ottla.state.metadata.BackupDamage;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
@@ -51,6 +58,38 @@ public record CreateBackup(Deployment deployment, Backups backups) {
     return audit.call(() -> {
       Cluster cluster = deployment.resolveCluster(Optional.of(name));
       return acceptsLoss ? acceptLoss(cluster, takesOver) : backUpNow(cluster, takesOver);
+    });
+  }
+
+  /**
+   * Declares what a backup would give up. The count is that of the damage which is known so far.
+   */
+  public Preflight preflight(String name, boolean acceptsLoss) {
+    var preflight = new Preflight(name, "back up cluster " + name);
+    return preflight.note(() -> {
+      ClusterView view = deployment.resolveCluster(Optional.of(name)).view();
+      List<BackupDamage.OffsetRange> ranges =
+          view.backupDamage().objects().stream()
+              .flatMap(object -> object.unavailable().stream())
+              .toList();
+      var count =
+          new Count(
+              ranges.stream().mapToLong(range -> range.nextOffset() - range.firstOffset()).sum(),
+              "offloaded event");
+      List<String> topics =
+          ranges.stream()
+              .flatMap(range -> view.topic(range.topicId()).stream())
+              .map(Topic::name)
+              .toList();
+      return !acceptsLoss
+          ? List.of()
+          : List.of(
+              Consequence.of(
+                  Kind.DATA_DELETED,
+                  "This would permanently give up all offloaded events whose objects are missing or"
+                      + " corrupt."),
+              Consequence.of(
+                  Kind.EVENTS_DELETED, count, topics, "Known to be unavailable: %s of %s."));
     });
   }
 

@@ -10,7 +10,11 @@ import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
@@ -36,38 +40,42 @@ public record DeleteBackup(
    * Deletes a backup, unless a cluster of this deployment uses it. An interrupted deletion can be
    * repeated.
    *
-   * @param isForced whether to delete it even though another deployment may be using it
+   * @param consent must allow the deletion if another deployment may be using the backup
    */
-  public void delete(String name, boolean isForced) {
-    var audit = AuditedOperation.begin(OperationType.BACKUP_DELETE, name).with("force", isForced);
+  public void delete(String name, Consent consent) {
+    var audit =
+        AuditedOperation.begin(OperationType.BACKUP_DELETE, name)
+            .with("force", !(consent instanceof Consent.Default));
     audit.run(() -> {
       try (var _ = restores.beginExclusive()) {
         deployment.confirmClusters(Optional.empty());
-        delete(name, findBackup(name), isForced);
+        delete(name, findBackup(name), consent);
       } catch (IOException e) {
         throw Backups.unavailable(e);
       }
     });
   }
 
-  private void delete(String name, ClusterArchive archive, boolean isForced) throws IOException {
+  private void delete(String name, ClusterArchive archive, Consent consent) throws IOException {
     if (isInUse(archive)) {
       throw new ServiceException(
           ErrorCode.BACKUP_IN_USE,
           "cluster %s uses this backup; delete the cluster first".formatted(archive.name()));
     }
-    if (!isForced && mayBeInUseElsewhere(archive)) {
+    Optional<String> risk =
+        consent instanceof Consent.Force ? Optional.empty() : findOtherUse(archive);
+    if (risk.isPresent() && consent instanceof Consent.Default) {
       throw new ServiceException(
-          ErrorCode.BACKUP_IN_USE,
-          "cluster %s is not known to be deleted, and may run elsewhere; use force to delete its backup anyway"
-              .formatted(archive.name()));
+          ErrorCode.BACKUP_IN_USE, risk.get() + "; use force to delete it anyway");
     }
-    if (!isForced && (!BackupLease.list(archive).isEmpty() || hasHadLease(archive))) {
-      throw new ServiceException(
-          ErrorCode.BACKUP_IN_USE,
-          "this backup may have the only copy of offloaded events, which another server or a copy"
-              + " of the cluster's disks would still need; use force to delete it anyway");
-    }
+    String message =
+        "This would delete all restore points of cluster "
+            + archive.name()
+            + risk.map(", although "::concat).orElse("")
+            + ".";
+    new Preflight(Optional.empty(), "delete backup " + name)
+        .with(Consequence.of(Kind.DATA_DELETED, message).needsForceIf(risk.isPresent()))
+        .require(consent);
     LongAdder doneBytes = new LongAdder();
     LongAdder totalBytes = new LongAdder();
     try (var _ =
@@ -77,6 +85,18 @@ public record DeleteBackup(
       archive.forEachPage(page -> page.forEach(object -> totalBytes.add(object.sizeBytes())));
       archive.deleteAll(doneBytes::add);
     }
+  }
+
+  private static Optional<String> findOtherUse(ClusterArchive archive) throws IOException {
+    if (mayBeInUseElsewhere(archive)) {
+      return Optional.of(
+          "cluster %s is not known to be deleted, and may run elsewhere".formatted(archive.name()));
+    }
+    return BackupLease.list(archive).isEmpty() && !hasHadLease(archive)
+        ? Optional.empty()
+        : Optional.of(
+            "this backup may have the only copy of offloaded events, which another server or a copy"
+                + " of the cluster's disks would still need");
   }
 
   private boolean isInUse(ClusterArchive archive) {
@@ -125,18 +145,18 @@ public record DeleteBackup(
    *
    * @param holder see {@link LeaseStatus#holder}. That of a local cluster retires its fenced clones
    */
-  public void retire(String name, String holder) {
+  public void retire(String name, String holder, Consent consent) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("holder", holder);
     audit.run(() -> {
       try {
-        retire(findBackup(name), holder);
+        retire(findBackup(name), holder, consent);
       } catch (IOException e) {
         throw Backups.unavailable(e);
       }
     });
   }
 
-  private void retire(ClusterArchive archive, String holder) throws IOException {
+  private void retire(ClusterArchive archive, String holder, Consent consent) throws IOException {
     Set<UUID> localIds = localIds(_ -> true);
     List<BackupLease> named =
         BackupLease.list(archive).stream()
@@ -156,6 +176,11 @@ public record DeleteBackup(
           "holder %s may still run, because its lease lasts until %s: stop its server, or wait"
               .formatted(holder, Instant.ofEpochMilli(untilMs)));
     }
+    String message =
+        "The offloaded events that only this holder needs would be deleted from the bucket.";
+    new Preflight(Optional.empty(), "retire lease holder " + holder)
+        .with(Consequence.of(Kind.DATA_DELETED, message))
+        .require(consent);
     for (BackupLease lease : named) {
       archive.delete(lease.key());
     }

@@ -18,7 +18,9 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.cluster.runtime.RestoreTracker;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
@@ -173,7 +175,10 @@ public final class RestoreBackup {
           "rewind", "a drill has no backup of its own, and cannot be rewound");
     }
     try {
-      QueueLosses.ofRewind(cluster).check(request.isForced());
+      // Counts all present jobs, because those that the restore point has are not known yet.
+      new Preflight(cluster.name(), "rewind cluster " + cluster.name())
+          .guard(QueueLosses.ofCluster(cluster)::find)
+          .require(request.isForced() ? Consent.FORCE : Consent.DEFAULT);
     } catch (ServiceException e) {
       // The same force allows both losses, so an error that asks for it names both.
       boolean isReversible = selector.from().isEmpty() && cluster.backup().isHealthy();

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.backup.archive.EventRange;
 import io.ottla.cluster.backup.restore.RestorePointSummary;
 import io.ottla.platform.json.JsonMappers;
+import io.ottla.platform.result.Plan;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +42,8 @@ final class RestoreReport {
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) int repeatedErasures) {}
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) int repeatedErasures,
+      Plan plan) {}
 
   /**
    * The number of lost events is unknown. A cluster acknowledges events until the moment that it is
@@ -78,6 +80,7 @@ final class RestoreReport {
             replays ? outcome.otherQueues() : List.of(),
             outcome.missingQueues(),
             outcome.scheduledEvents(),
-            point.repeatedErasures()));
+            point.repeatedErasures(),
+            plan.describe()));
   }
 }

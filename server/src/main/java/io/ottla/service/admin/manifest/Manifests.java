@@ -3,7 +3,12 @@ package io.ottla.service.admin.manifest;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Plan;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
@@ -75,15 +80,19 @@ public final class Manifests {
     this.permissions = permissions;
   }
 
-  /** Returns the changes that {@link #apply} would make if it were forced. */
-  public List<ResourceChange> dryRun(Optional<String> cluster, Manifest manifest) {
+  /** The changes that {@link #apply} would make if it were forced, and their consequences. */
+  public record DryRun(List<ResourceChange> changes, Plan plan) {}
+
+  /** Validates a manifest, and changes nothing. */
+  public DryRun dryRun(Optional<String> cluster, Manifest manifest) {
     List<Step> steps =
         deployment
             .creator()
             .preview(cluster)
-            .map(view -> planAgainst(Optional.empty(), view, manifest, /* isForced= */ true))
-            .orElseGet(() -> planForExistingCluster(cluster, manifest, /* isForced= */ true));
-    return steps.stream().map(Step::change).toList();
+            .map(view -> planAgainst(Optional.empty(), view, manifest, Consent.DRY_RUN))
+            .orElseGet(() -> planForExistingCluster(cluster, manifest, Consent.DRY_RUN));
+    return new DryRun(
+        steps.stream().map(Step::change).toList(), preflightOf(cluster, steps).plan());
   }
 
   /**
@@ -93,19 +102,20 @@ public final class Manifests {
    * @return the changes
    * @throws ServiceException its message says so if some changes may have been made
    */
-  public List<ResourceChange> apply(Optional<String> cluster, Manifest manifest, boolean isForced) {
+  public List<ResourceChange> apply(Optional<String> cluster, Manifest manifest, Consent consent) {
     Optional<ClusterView> preview = deployment.creator().preview(cluster);
     if (preview.isPresent()
-        && planAgainst(Optional.empty(), preview.get(), manifest, isForced).isEmpty()) {
+        && planAgainst(Optional.empty(), preview.get(), manifest, consent).isEmpty()) {
       return List.of();
     }
     List<ResourceChange> changes = new ArrayList<>();
     while (true) {
       deployment.creator().ensureCluster(cluster);
-      List<Step> steps = planForExistingCluster(cluster, manifest, isForced);
-      if (!isForced) {
-        requireNoDataLoss(steps);
-      }
+      // A confirmation is for all steps together.
+      List<Step> steps =
+          planForExistingCluster(
+              cluster, manifest, consent instanceof Consent.Confirmed ? Consent.FORCE : consent);
+      requireConsent(cluster, steps, consent);
       List<ResourceChange> made = run(steps);
       changes.addAll(made);
       if (made.size() == steps.size()) {
@@ -116,7 +126,7 @@ public final class Manifests {
   }
 
   private List<Step> planForExistingCluster(
-      Optional<String> name, Manifest manifest, boolean isForced) {
+      Optional<String> name, Manifest manifest, Consent consent) {
     ServingCluster cluster = currentCluster(name);
     if (name.isEmpty()) {
       // Requests without a cluster name must reach the topics of the manifest.
@@ -132,11 +142,11 @@ public final class Manifests {
               manifest.schedules().stream().flatMap(entry -> entry.update().topic().stream()));
       deployment.requireSameTopics(name, cluster, Stream.concat(read, written));
     }
-    return planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced);
+    return planAgainst(Optional.of(cluster), cluster.view(), manifest, consent);
   }
 
   private List<Step> planAgainst(
-      Optional<ServingCluster> cluster, ClusterView view, Manifest manifest, boolean isForced) {
+      Optional<ServingCluster> cluster, ClusterView view, Manifest manifest, Consent consent) {
     var schemas = new SchemaSteps(new Schemas(deployment, permissions), permissions, view);
     List<Step> first = schemas.plan(manifest.schemas());
     var planner =
@@ -145,7 +155,7 @@ public final class Manifests {
             cluster,
             schemas.view(),
             deployment.isDev());
-    return Stream.concat(first.stream(), planner.plan(manifest, isForced).stream()).toList();
+    return Stream.concat(first.stream(), planner.plan(manifest, consent).stream()).toList();
   }
 
   /** Resolves a cluster whose view is current, because a stale one could hide a difference. */
@@ -157,20 +167,47 @@ public final class Manifests {
     return cluster;
   }
 
-  private static void requireNoDataLoss(List<Step> steps) {
-    for (Step step : steps) {
-      ResourceChange change = step.change();
-      for (ResourceChange.FieldChange field : change.fields()) {
-        if (field.canLoseData()) {
-          String detail =
-              "changing %s of %s %s can delete data, and requires \"force\""
-                  .formatted(field.name(), change.kind(), change.name());
-          ServiceError error =
-              ServiceError.of(ErrorCode.DATA_LOSS_NOT_ALLOWED, detail).inField(field.name());
-          throw step.location().locate(error).exception();
-        }
-      }
+  /** A rejection has the plan of all steps, and the line of the first that needs force. */
+  private void requireConsent(Optional<String> cluster, List<Step> steps, Consent consent) {
+    try {
+      preflightOf(cluster, steps).require(consent);
+    } catch (ServiceException e) {
+      Step step =
+          steps.stream()
+              .filter(each -> preflightOf(cluster, List.of(each)).plan().needsForce())
+              .findFirst()
+              .orElseThrow(() -> e);
+      ServiceError error =
+          riskyFields(step)
+              .findFirst()
+              .filter(_ -> e.error().isInField("force") && e.error().plan().isPresent())
+              .map(e.error()::inField)
+              .orElse(e.error());
+      throw step.location().locate(error).exception();
     }
+  }
+
+  private Preflight preflightOf(Optional<String> cluster, List<Step> steps) {
+    ClusterView view =
+        deployment.creator().preview(cluster).orElseGet(() -> deployment.cluster(cluster).view());
+    var preflight = new Preflight(view.identity().map(ClusterIdentity::name), "apply the manifest");
+    for (Step step : steps) {
+      step.preflight().ifPresent(preflight::include);
+      riskyFields(step)
+          .forEach(field -> {
+            String message =
+                "Changing %s of %s %s can delete data."
+                    .formatted(field, step.change().kind(), step.change().name());
+            preflight.with(Consequence.of(Kind.RISKY_SETTING, message).guarded());
+          });
+    }
+    return preflight;
+  }
+
+  private static Stream<String> riskyFields(Step step) {
+    return step.change().fields().stream()
+        .filter(ResourceChange.FieldChange::canLoseData)
+        .map(ResourceChange.FieldChange::name);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
@@ -159,6 +160,6 @@ public final class CoordinatedGroups {
           .in(cluster.name())
           .reject(e.error());
     }
-    deleteGroup.delete(Optional.of(cluster.name()), name);
+    deleteGroup.delete(Optional.of(cluster.name()), name, Consent.DEFAULT);
   }
 }

@@ -1,5 +1,6 @@
 package io.ottla.service.consumer.offset;
 
+import io.ottla.platform.result.Consent;
 import io.ottla.state.group.model.StartFrom;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +42,8 @@ public sealed interface CommitRequest {
       String group,
       String topic,
       Optional<StartFrom> to,
-      List<PartitionOffset> offsets)
+      List<PartitionOffset> offsets,
+      Consent consent)
       implements CommitRequest {}
 
   /**

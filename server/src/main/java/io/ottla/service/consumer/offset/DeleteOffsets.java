@@ -2,6 +2,7 @@ package io.ottla.service.consumer.offset;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
@@ -35,18 +36,20 @@ public final class DeleteOffsets {
    * Deletes the offsets, if there are any. Fails with {@code GROUP_ACTIVE} if an active member
    * subscribes to the topic.
    */
-  public void delete(Optional<String> cluster, String group, String topic) {
+  public void delete(Optional<String> cluster, String group, String topic, Consent consent) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster);
     audit.run(() -> {
       TopicResolver.TopicRef found =
           GroupAuthorization.resolveTopic(resolver, cluster, topic, group);
-      delete(found.cluster(), group, found.topic(), audit);
+      delete(found.cluster(), group, found.topic(), consent, audit);
     });
   }
 
-  private void delete(ServingCluster cluster, String group, Topic topic, AuditedOperation audit) {
+  private void delete(
+      ServingCluster cluster, String group, Topic topic, Consent consent, AuditedOperation audit) {
     audit.in(cluster.name());
     GroupAuthorization.of(resolver.authorization(), cluster, group).check();
+    OffsetPlans.ofDeletion(cluster, group, Optional.of(topic)).require(consent);
     SortedMap<TopicPartition, String> partitions = new TreeMap<>();
     for (int i = 0; i < topic.partitions(); i++) {
       partitions.put(new TopicPartition(topic.id(), i), topic.name());

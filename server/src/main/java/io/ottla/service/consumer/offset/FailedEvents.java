@@ -4,7 +4,9 @@ import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -117,19 +119,24 @@ public final class FailedEvents {
    * Commits past a reported event, even if the group has active members. Fails with {@code
    * NOT_BLOCKED} unless the event is reported and is at the offset from which the group continues.
    */
-  public CommitResult skip(Optional<String> cluster, String group, EventPosition event) {
+  public CommitResult skip(
+      Optional<String> cluster, String group, EventPosition event, Consent consent) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_RESET, group).in(cluster);
     audit.with("skipped", "%s-%s=%s".formatted(event.topic, event.partition, event.offset));
     return audit.call(() -> {
       TopicResolver.TopicRef found =
           GroupAuthorization.resolveTopic(resolver, cluster, event.topic, group);
       audit.in(found.cluster().name());
-      return skip(found.cluster(), group, event.partitionIn(found.topic()), event);
+      return skip(found.cluster(), group, event.partitionIn(found.topic()), event, consent);
     });
   }
 
   private CommitResult skip(
-      ServingCluster cluster, String name, TopicPartition partition, EventPosition event) {
+      ServingCluster cluster,
+      String name,
+      TopicPartition partition,
+      EventPosition event,
+      Consent consent) {
     GroupAuthorization.of(resolver.authorization(), cluster, name).check();
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
     Group group = readGroup(cluster, name);
@@ -141,6 +148,10 @@ public final class FailedEvents {
       throw notBlocked(
           "the group has no reported failure of this event; it may be past it already");
     }
+    String action =
+        "skip offset %d of partition %d of topic %s"
+            .formatted(event.offset, event.partition, event.topic);
+    new Preflight(cluster.name(), action).with(OffsetPlans.ofSkip(name, 1)).require(consent);
     LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, Set.of(partition));
     var next = new OffsetToCommit(event.topic, event.offset + 1, "");
     var skip = new GroupRequest.Skip(name, partition, next);

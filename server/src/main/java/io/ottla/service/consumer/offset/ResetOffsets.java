@@ -65,6 +65,8 @@ final class ResetOffsets {
         LeaderRetry.call(cluster, () -> resolveTargets(topic, request));
     OffsetAudit.addOffsets(audit, targets, OffsetToCommit::topic, OffsetToCommit::offset);
     LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
+    OffsetPlans.ofReset(cluster, request.group(), request.topic(), targets, bounds)
+        .require(request.consent());
     var reset = new GroupRequest.Reset(request.group(), targets);
     GroupReply.Committed reply =
         coordinators

@@ -159,12 +159,16 @@ paths:
         earlier deletion has failed. An online cluster is never deleted.
       parameters:
         - {name: log_directory, in: query, required: true, description: As listed under `offline`, schema: {type: string}, example: lost}
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The cluster was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -241,7 +245,10 @@ paths:
       description: If the deletion fails partway, retry the request.
       parameters:
         - $ref: '#/components/parameters/Force'
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The cluster was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -406,7 +413,10 @@ paths:
           in: query
           description: 'Whether to proceed although the cluster may run in another deployment, which would lose its offloaded events'
           schema: {type: boolean, default: false}
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204':
           description: The backup is deleted
         '400': {$ref: '#/components/responses/InvalidRequest'}
@@ -426,7 +436,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_in_use, no_bucket]
+              x-codes: [data_loss_not_allowed, backup_in_use, no_bucket]
         '429':
           description: |
             - `backup_running`: a backup is being restored or deleted.
@@ -516,7 +526,11 @@ paths:
       x-stability: experimental
       summary: Retire a lease holder of a backup
       description: Declares that the holder will never run again. The objects that only it needs are then deleted, including its offloaded events.
+      parameters:
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204':
           description: The holder is retired
         '400': {$ref: '#/components/responses/InvalidRequest'}
@@ -536,7 +550,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_in_use, no_bucket]
+              x-codes: [data_loss_not_allowed, backup_in_use, no_bucket]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -608,6 +622,8 @@ paths:
           x-stability: experimental
           description: 'Whether to give up, irrevocably, the offloaded events whose objects are missing or corrupt'
           schema: {type: boolean, default: false}
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
         '200':
           description: The restore point
@@ -621,6 +637,8 @@ paths:
                   restore_point: {type: integer, format: int64, description: The number of the restore point}
                   time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
                   lost: {$ref: '#/components/schemas/LostEvents'}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -632,7 +650,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_fenced, no_bucket]
+              x-codes: [data_loss_not_allowed, backup_fenced, no_bucket]
         '422':
           description: |
             - `damaged_backup`: an object is missing or corrupt; `detail` names it.
@@ -821,7 +839,7 @@ paths:
       tags: [Operating]
       x-stability: experimental
       summary: Stop a broker
-      description: Idempotent. A stopped broker starts again when the server restarts.
+      description: Idempotent. Stopping a broker that a majority needs requires `force`. A stopped broker starts again when the server restarts.
       requestBody:
         content:
           application/json:
@@ -833,6 +851,9 @@ paths:
                   description: '`clean` transfers leadership to other brokers first. `crash` simulates a machine failure. Default: `clean`.'
                   type: string
                   enum: [clean, crash]
+                dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+                confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
+                force: {description: 'Proceed even if the cluster loses a majority. Default: `false`.', type: boolean}
             example: {mode: clean}
       responses:
         '200':
@@ -841,6 +862,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/BrokerChange'}
               example: {id: 3, state: stopped}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1007,6 +1030,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Topic'}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1037,7 +1062,10 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - $ref: '#/components/parameters/Force'
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The topic was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -1071,6 +1099,8 @@ paths:
         - {name: before, in: query, description: Deletes the events of the partition below this offset, schema: {type: integer, format: int64, minimum: 0}, example: 17}
         - {name: all, in: query, description: '`true` deletes all current events of the `partition`, or else of the topic', schema: {type: boolean}}
         - $ref: '#/components/parameters/Force'
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
         '200':
           description: The resulting offset range of each partition
@@ -1094,6 +1124,8 @@ paths:
                         end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
                         last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
               example: {topic: liked, partitions: [{partition: 0, start_offset: 17, end_offset: 42, last_stable_offset: 42}]}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1158,8 +1190,11 @@ paths:
                   maxItems: 10000
                   items: {type: string, minLength: 1}
                 force: {description: 'Whether to cancel the unfinished jobs and dead letters of the keys. Default: `false`.', type: boolean}
+                dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+                confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
             example: {keys: [user-4711]}
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '202':
           description: The erasure has started
           content:
@@ -2397,6 +2432,8 @@ paths:
                 consumer_id: 1
                 group: consumer-1
                 committed: [{topic: liked, partition: 0, offset: 2}, {topic: liked, partition: 1, offset: 1}]
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2415,7 +2452,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [group_active, group_protocol, not_assigned, position_lost]
+              x-codes: [data_loss_not_allowed, group_active, group_protocol, not_assigned, position_lost]
         '422':
           description: '`partition_out_of_range`, or `offset_beyond_end`: the offset is past the end of the partition'
           content:
@@ -2437,7 +2474,10 @@ paths:
         - {name: group, in: query, required: true, schema: {type: string}, example: g1}
         - {name: topic, in: query, required: true, schema: {type: string}, example: liked}
         - $ref: '#/components/parameters/Cluster'
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The group has no committed offsets in the topic}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -2453,7 +2493,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [group_active]
+              x-codes: [data_loss_not_allowed, group_active]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -2615,7 +2655,11 @@ paths:
       tags: [Groups]
       x-stability: stable
       summary: Delete a group and its committed offsets
+      parameters:
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The group was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -2626,7 +2670,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [group_active]
+              x-codes: [data_loss_not_allowed, group_active]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -2720,6 +2764,8 @@ paths:
                 topic: {type: string}
                 partition: {type: integer, minimum: 0, maximum: 1000000}
                 offset: {description: The offset of the event, type: integer, format: int64, minimum: 0}
+                dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+                confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
             example: {topic: liked, partition: 1, offset: 1}
       responses:
         '200':
@@ -2733,6 +2779,8 @@ paths:
                   group: {type: string}
                   committed: {type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
               example: {group: g1, committed: [{topic: liked, partition: 1, offset: 2}]}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2747,7 +2795,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [group_protocol, not_blocked]
+              x-codes: [data_loss_not_allowed, group_protocol, not_blocked]
         '422':
           description: '`partition_out_of_range`, or `offset_beyond_end`: the event was lost in a recovery'
           content:
@@ -2882,7 +2930,11 @@ paths:
       tags: [Transactions]
       x-stability: stable
       summary: Abort an open transaction, and fence its producer
+      parameters:
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The transaction was aborted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -2893,6 +2945,7 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, transaction_not_found]
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -2926,6 +2979,7 @@ paths:
                 cluster: {description: Omit it for the default cluster, type: string}
                 dry_run: {description: 'Only validate, and return the changes, including those that can delete data. Default: `false`.', type: boolean}
                 force: {description: 'Allow changes that can delete data, such as a lower retention. Default: `false`.', type: boolean}
+                confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
             example: {yaml: 'topics: [{name: shipments, partitions: 6}]', dry_run: true}
       responses:
         '200':
@@ -2956,6 +3010,7 @@ paths:
                               after: {description: The new value for display. URLs are hidden, type: [string, 'null']}
                               data_loss: {description: Whether the change requires `force`, type: boolean}
                   unchanged: {description: The number of declared resources that do not differ, type: integer}
+                  plan: {x-stability: experimental, $ref: '#/components/schemas/Plan'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3296,6 +3351,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Queue'}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3314,7 +3371,10 @@ paths:
       description: Requires the operator role or ownership of the queue.
       parameters:
         - $ref: '#/components/parameters/Force'
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The queue was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -3630,10 +3690,13 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ClearedKey'}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3668,6 +3731,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '422': {$ref: '#/components/responses/ResendRejected'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
@@ -3833,6 +3897,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Webhook'}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -3850,7 +3916,10 @@ paths:
       summary: Delete a webhook
       parameters:
         - $ref: '#/components/parameters/Force'
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The webhook was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -3939,6 +4008,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '422': {$ref: '#/components/responses/ResendRejected'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
@@ -5398,7 +5468,12 @@ paths:
       description: >-
         Connections that use the token, including streams, are closed within one second. After `204` or `404`, an unreachable node stops serving
         the token within `max_view_age`.
+      parameters:
+        - $ref: '#/components/parameters/Force'
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Confirm'
       responses:
+        '200': {$ref: '#/components/responses/Planned'}
         '204': {description: The token was revoked}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -5409,6 +5484,7 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [token_not_found]
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '429':
           description: '`too_many_tokens`: the token file is too large to replicate. The token stays valid'
           content:
@@ -6147,9 +6223,21 @@ components:
     Force:
       name: force
       in: query
-      description: Proceed even if queues or webhooks lose unfinished jobs or dead letters
+      description: Proceed even if the plan has consequences that need force, such as the loss of unfinished jobs
       schema: {type: boolean, default: false}
       example: true
+    DryRun:
+      name: dry_run
+      in: query
+      x-stability: experimental
+      description: Change nothing, and return the plan
+      schema: {type: boolean, default: false}
+    Confirm:
+      name: confirm
+      in: query
+      x-stability: experimental
+      description: The `confirmation` of a plan. It allows what that plan has shown, and no more.
+      schema: {type: string}
     Raw:
       name: raw
       in: query
@@ -6344,8 +6432,13 @@ components:
       schema: {type: integer, minimum: 1}
 
   responses:
+    Planned:
+      description: The result of a dry run
+      content:
+        application/vnd.ottla.plan+json:
+          schema: {$ref: '#/components/schemas/DryRunResult'}
     DataLossNotAllowed:
-      description: '`data_loss_not_allowed`: the request would remove unfinished jobs or dead letters, and `force` is not set'
+      description: '`data_loss_not_allowed`: the `plan` needs `force`, or exceeds the one that was confirmed. Nothing was changed.'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -6494,7 +6587,7 @@ components:
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [job_not_waiting, transaction_open]
+          x-codes: [data_loss_not_allowed, job_not_waiting, transaction_open]
     TooManyJobChanges:
       description: '`too_many_queues`: changed, redriven or retrying jobs have reached their share of the `queue_state` limit'
       content:
@@ -6540,7 +6633,7 @@ components:
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [broker_failed]
+          x-codes: [data_loss_not_allowed, broker_failed]
     NotAssigned:
       description: |
         - `filter_differs`: the session has expired, and members with another filter have joined the group.
@@ -6731,6 +6824,7 @@ components:
             replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
             missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not recreate them.'}
             scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, unless the progress of all queues was restored. In the other queues they have their original due times, even if they were cancelled or rescheduled. A dry run does not count them.'}
+            plan: {description: 'For topics: what the restore leaves out', $ref: '#/components/schemas/Plan'}
         error:
           type: [object, 'null']
           description: |
@@ -6932,6 +7026,7 @@ components:
         first_skipped: {$ref: '#/components/schemas/SkippedEvent'}
         repeated_count: {description: 'With `partitions` and ids: the number of duplicates', type: integer, format: int64}
         partitions: {$ref: '#/components/schemas/PartitionResults'}
+        plan: {x-stability: experimental, description: 'With `data_loss_not_allowed`: what the request would do now', $ref: '#/components/schemas/Plan'}
 
     MayBeAppended:
       description: |
@@ -7527,7 +7622,57 @@ components:
         min_id_window_ms: {$ref: '#/components/schemas/MinIdWindow'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
-        force: {description: 'Proceed even if a lower retention is about to delete dead letters, or jobs of webhooks. Default: `false`.', type: boolean}
+        force: {description: 'Proceed even if the change deletes jobs or what an active group has not read, or splits keys. Default: `false`.', type: boolean}
+        dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
+
+    DryRun:
+      description: 'Change nothing, and return the plan. Default: `false`.'
+      type: boolean
+
+    Confirm:
+      description: The `confirmation` of a plan. It allows what that plan has shown, and no more.
+      type: string
+
+    DryRunResult:
+      x-stability: experimental
+      type: object
+      required: [plan]
+      properties:
+        plan: {$ref: '#/components/schemas/Plan'}
+
+    Plan:
+      x-stability: experimental
+      description: What a request would do. For a request with pages, it covers all of them, and comes with the first.
+      type: object
+      required: [cluster, action, consequences, needs_force, confirmation]
+      properties:
+        cluster: {description: 'Null for tokens, backups and offline clusters', type: [string, 'null']}
+        action: {description: An imperative phrase, type: string, examples: [delete topic orders]}
+        consequences: {description: Empty if nothing is at stake, type: array, items: {$ref: '#/components/schemas/Consequence'}}
+        needs_force: {description: Whether the request needs `force` or `confirm`, type: boolean}
+        confirmation:
+          description: |
+            Opaque. With it as `confirm`, the request fails if its action differs, it has another kind of loss, or it affects more jobs, dead
+            letters or committed offsets. Counts of events may grow.
+          type: string
+
+    Consequence:
+      x-stability: experimental
+      type: object
+      required: [kind, count, exact, names, needs_force, message]
+      properties:
+        kind:
+          type: string
+          x-extensible-enum:
+            [events_deleted, events_unread, events_skipped, events_repeated, events_before_start, retention_shortened, keys_moved, keys_split,
+            order_broken, jobs_removed, dead_letters_removed, jobs_filtered, jobs_changed, jobs_added, jobs_skipped, offsets_deleted,
+            offsets_not_restored, majority_lost, last_admin, data_deleted, risky_setting, nothing_matches, not_counted]
+        count: {description: '1 for an effect that is not counted. Except for an erasure or a resend, events are counted as ranges of offsets.', type: integer, format: int64}
+        exact: {description: '`false` if the count is a lower bound', type: boolean}
+        names: {description: 'Up to 10 of the affected topics, queues or groups', type: array, items: {type: string}}
+        needs_force: {type: boolean}
+        message: {description: A sentence to show to the user, type: string, examples: [This would remove 7 unfinished jobs of mails.]}
 
     MinIdWindow:
       x-stability: experimental
@@ -8231,6 +8376,8 @@ components:
         topic: {type: string}
         to: {$ref: '#/components/schemas/StartFrom'}
         cluster: {type: string}
+        dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
 
     OffsetsToCommit:
       type: [array, 'null']
@@ -8751,7 +8898,7 @@ components:
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
         topics:
           description: |
-            Replaces the topics. An added topic starts at the `from` position with which the queue was created. The queue discards its
+            Replaces the topics. An added topic starts at `from`. The queue discards its
             unfinished events and dead letters of a removed topic.
           type: [array, 'null']
           minItems: 1
@@ -8759,6 +8906,9 @@ components:
           items: {type: string}
         owner: {description: Transfers the queue. Requires the operator role., $ref: '#/components/schemas/Owner'}
         force: {description: 'Proceed even if a removed topic or a new filter removes jobs. Default: `false`.', type: boolean}
+        dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
+        from: {x-stability: experimental, description: 'Where the added `topics` start. Default: the `from` with which the queue was created.', $ref: '#/components/schemas/StartFrom'}
 
     Queue:
       type: object
@@ -8939,6 +9089,8 @@ components:
         topic: {description: 'Default: all topics of the queue', type: string}
         key: {type: string}
         key_base64: {type: string}
+        dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
 
     ClearedKey:
       type: object
@@ -9102,6 +9254,7 @@ components:
         all: {description: '`true` selects all jobs to which the operation applies', type: boolean}
         dry_run: {description: '`true` only counts the jobs that would be changed', type: boolean}
         cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
 
     JobSchedule:
       type: object
@@ -9134,6 +9287,7 @@ components:
         cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
         delay_ms: {description: 'The new delay in milliseconds, or 0 to run the job now', type: integer, format: int64, minimum: 0, maximum: 2592000000}
         due_at: {description: Alternative to `delay_ms`, type: string, format: date-time, examples: ['2026-01-31T12:00:00Z']}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
 
     JobPositions:
       type: array
@@ -9170,6 +9324,7 @@ components:
         jobs: {$ref: '#/components/schemas/JobPositions'}
         due_at: {description: The new due time of rescheduled jobs, type: string, format: date-time}
         unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
+        plan: {x-stability: experimental, $ref: '#/components/schemas/Plan'}
 
     SettledJobs:
       type: object
@@ -9183,6 +9338,7 @@ components:
           $ref: '#/components/schemas/JobPositions'
 
         unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
+        plan: {x-stability: experimental, $ref: '#/components/schemas/Plan'}
     Jobs:
       type: object
       required: [events, next_cursor]
@@ -9314,6 +9470,9 @@ components:
         topics: {description: Replaces the topics, type: [array, 'null'], minItems: 1, maxItems: 100, items: {type: string}}
         new_secret: {description: Generates a signing secret. Previous secrets also sign for 24 hours., type: boolean}
         force: {description: 'Proceed even if a removed topic or a new filter removes jobs. Default: `false`.', type: boolean}
+        dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
+        from: {x-stability: experimental, description: 'Where the added `topics` start. Default: the `from` with which the queue was created.', $ref: '#/components/schemas/StartFrom'}
 
     Webhook:
       type: object
@@ -9427,6 +9586,7 @@ components:
         force: {x-stability: experimental, description: 'Include the events that would be counted as `maybe_cancelled`. Default: `false`.', type: boolean}
         limit: {description: 'The maximum number of events in this request. Default: 100.', type: integer, minimum: 1, maximum: 1000}
         cursor: {description: The `next_cursor` of the previous response, type: [string, 'null']}
+        confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
 
     Resent:
       type: object
@@ -9437,6 +9597,7 @@ components:
         cancelled: {x-stability: experimental, description: Events that were left out because their jobs were cancelled, type: integer}
         maybe_cancelled: {x-stability: experimental, description: Events that were left out because the queue no longer knows whether they were cancelled, type: integer}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
+        plan: {x-stability: experimental, $ref: '#/components/schemas/Plan'}
 
     DeliveryAttempts:
       type: object

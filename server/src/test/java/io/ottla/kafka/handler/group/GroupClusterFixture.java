@@ -9,6 +9,7 @@ import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.kafka.server.TestKafkaServers;
+import io.ottla.platform.result.Consent;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -108,7 +109,7 @@ final class GroupClusterFixture implements AutoCloseable {
             .leadership();
     if (leader.isPresent()) {
       int broker = leader.get().brokerId();
-      services.clusters().stopBroker("c1", broker, StopMode.CRASH);
+      services.clusters().stopBroker("c1", broker, StopMode.CRASH, Consent.FORCE);
       services.clusters().startBroker("c1", broker);
     }
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.platform.result.Consent;
 import io.ottla.service.admin.Clusters.StopMode;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -34,8 +35,8 @@ class ListingWithoutCoordinatorTest {
               () -> fixture.cluster().endpoints().stream().allMatch(BrokerEndpoint::isReachable));
       BrokerEndpoint survivor = fixture.cluster().endpoints().getFirst();
 
-      fixture.services.clusters().stopBroker("c1", 2, StopMode.CRASH);
-      fixture.services.clusters().stopBroker("c1", 3, StopMode.CRASH);
+      fixture.services.clusters().stopBroker("c1", 2, StopMode.CRASH, Consent.FORCE);
+      fixture.services.clusters().stopBroker("c1", 3, StopMode.CRASH, Consent.FORCE);
       await()
           .until(() ->
               fixture.cluster().dataGroups().stream().allMatch(group -> group.leader().isEmpty()));

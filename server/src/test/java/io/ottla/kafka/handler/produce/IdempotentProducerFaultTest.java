@@ -16,6 +16,7 @@ import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Consent;
 import io.ottla.service.Services;
 import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
@@ -207,7 +208,7 @@ class IdempotentProducerFaultTest {
               .until(() -> group.replication().leadership(), Optional::isPresent)
               .orElseThrow()
               .brokerId();
-      services.clusters().stopBroker("c1", leader, StopMode.CRASH);
+      services.clusters().stopBroker("c1", leader, StopMode.CRASH, Consent.FORCE);
       Awaitility.await().until(() -> group.replication().leadership().isPresent());
       services.clusters().startBroker("c1", leader);
     }

@@ -9,6 +9,7 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.kafka.wire.TestRequestBudgets;
+import io.ottla.platform.result.Consent;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.Erasures;
@@ -323,7 +324,8 @@ class ProduceTest {
             .buffer();
     assertThat(error(topic, copy(batch))).isEqualTo(Errors.NONE);
     var request =
-        new Erasures.ErasureRequest(Optional.empty(), "erased", List.of(key), false, false);
+        new Erasures.ErasureRequest(
+            Optional.empty(), "erased", List.of(key), false, Consent.DEFAULT);
     new Erasures(broker.deployment(), broker.deployment()).start(request);
     await().until(() -> broker.cluster().view().erasures().runningIn(topic.id()).isEmpty());
 

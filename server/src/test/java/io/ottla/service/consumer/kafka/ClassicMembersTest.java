@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.serving.append.Event;
+import io.ottla.platform.result.Consent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.Rejections;
@@ -116,8 +117,10 @@ class ClassicMembersTest {
     assertThat(Rejections.errorOf(() -> createConsumer("g")).code())
         .isEqualTo(ErrorCode.GROUP_PROTOCOL);
     assertThat(
-            Rejections.errorOf(
-                    () -> services.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g"))
+            Rejections.errorOf(() ->
+                    services
+                        .deleteGroup(Permissions.ALL)
+                        .delete(Optional.empty(), "g", Consent.DEFAULT))
                 .code())
         .isEqualTo(ErrorCode.GROUP_ACTIVE);
     GroupDescription description =
@@ -221,7 +224,7 @@ class ClassicMembersTest {
         var leadership = cluster().dataGroup(coordinatorGroup).replication().leadership();
         if (leadership.isPresent()) {
           int broker = leadership.get().brokerId();
-          services.clusters().stopBroker("c1", broker, StopMode.CRASH);
+          services.clusters().stopBroker("c1", broker, StopMode.CRASH, Consent.FORCE);
           services.clusters().startBroker("c1", broker);
         }
       }

@@ -1,0 +1,142 @@
+package io.ottla.service.queue;
+
+import io.ottla.cluster.api.FeatureLevel;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Count;
+import io.ottla.platform.result.Consequence.Kind;
+import io.ottla.platform.result.Preflight;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.queue.ResendEvents.Resent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * Declares the consequences of changing selected jobs, from the dry runs of all pages. Stateless.
+ */
+public final class JobPlans {
+  /** How long a plan keeps counting. Its counts are then lower bounds. */
+  private static final Duration TIME_LIMIT = Duration.ofSeconds(5);
+
+  private JobPlans() {}
+
+  /** Declares the consequences for the jobs that a request names. */
+  public static Preflight of(
+      Jobs jobs,
+      ServedQueue queue,
+      JobSelector.Named selector,
+      JobAction action,
+      ReadLimits limits) {
+    return of(
+        queue,
+        action,
+        "the named jobs",
+        _ -> jobs.dryRun(queue, selector, action, limits),
+        () -> FilteredJobs.countExcluded(queue, jobs.describe(queue, selector, limits).jobs()));
+  }
+
+  /** Declares the consequences for all matching jobs. */
+  public static Preflight of(
+      Jobs jobs, ServedQueue queue, JobSelector.Matching selector, JobAction action) {
+    return of(
+        queue,
+        action,
+        "the matching jobs",
+        from -> jobs.matching().change(queue, selector, action, from, /* isDryRun= */ true),
+        () -> FilteredJobs.countExcluded(queue, selector));
+  }
+
+  private static Preflight of(
+      ServedQueue queue,
+      JobAction action,
+      String selection,
+      Function<QueuePosition, JobChanges> dryRun,
+      Supplier<Count> excluded) {
+    List<String> names = List.of(queue.queue().name());
+    var preflight =
+        new Preflight(
+            queue.cluster().name(),
+            "%s %s of %s".formatted(action.verb(), selection, names.getFirst()));
+    preflight.note(() -> {
+      List<JobChanges> pages = readPages(dryRun, JobChanges::next);
+      boolean isComplete = pages.getLast().next().isEmpty();
+      String noun = action instanceof JobAction.Settle ? "dead letter" : "job";
+      Kind kind =
+          action.equals(JobAction.cancel())
+              ? Kind.JOBS_REMOVED
+              : action.equals(JobAction.discard()) ? Kind.DEAD_LETTERS_REMOVED : Kind.JOBS_CHANGED;
+      return List.of(
+          Consequence.of(
+              kind,
+              new Count(sum(pages, JobChanges::count), noun, isComplete),
+              names,
+              "This would " + action.verb() + " %s of %s."),
+          Consequence.of(
+              Kind.JOBS_SKIPPED,
+              new Count(sum(pages, JobChanges::skipped), "selected job"),
+              names,
+              "The state of %s does not allow this."));
+    });
+    if (action.equals(JobAction.redrive())
+        && queue.queue().settings().filter().isPresent()
+        && queue.cluster().featureLevel() >= FeatureLevel.V2_0) {
+      preflight.note(() ->
+          List.of(
+              Consequence.of(
+                  Kind.JOBS_FILTERED,
+                  excluded.get(),
+                  names,
+                  "%s would be removed without running, because the filter of %s does not"
+                      + " match.")));
+    }
+    return preflight;
+  }
+
+  /** Declares the consequences of a resend, given the dry run of each page. */
+  public static Preflight ofResend(ServedQueue queue, Function<QueuePosition, Resent> dryRun) {
+    List<String> names = List.of(queue.queue().name());
+    return new Preflight(queue.cluster().name(), "resend events to " + names.getFirst())
+        .note(() -> {
+          List<Resent> pages = readPages(dryRun, Resent::next);
+          boolean isComplete = pages.getLast().next().isEmpty();
+          long skipped =
+              sum(pages, page -> page.pending() + page.cancelled() + page.maybeCancelled());
+          return List.of(
+              Consequence.of(
+                  Kind.JOBS_ADDED,
+                  new Count(sum(pages, Resent::count), "event", isComplete),
+                  names,
+                  "This would resend %s to %s."),
+              Consequence.of(
+                  Kind.EVENTS_BEFORE_START,
+                  new Count(sum(pages, Resent::beforeStart), "event"),
+                  names,
+                  "That includes %s from before the start of %s."),
+              Consequence.of(
+                  Kind.JOBS_SKIPPED,
+                  new Count(skipped, "unfinished or cancelled job"),
+                  names,
+                  "It would leave out %s."));
+        });
+  }
+
+  private static <T> List<T> readPages(
+      Function<QueuePosition, T> read, Function<T, Optional<QueuePosition>> next) {
+    long deadlineNanos = System.nanoTime() + TIME_LIMIT.toNanos();
+    List<T> pages = new ArrayList<>();
+    Optional<QueuePosition> position = Optional.of(QueuePosition.START);
+    do {
+      pages.add(read.apply(position.orElseThrow()));
+      position = next.apply(pages.getLast());
+    } while (position.isPresent() && System.nanoTime() - deadlineNanos < 0);
+    return pages;
+  }
+
+  private static <T> long sum(List<T> pages, ToLongFunction<T> count) {
+    return pages.stream().mapToLong(count).sum();
+  }
+}
