@@ -2,7 +2,7 @@ package io.ottla.cli.produce;
 
 import io.ottla.cli.consume.LineEnd;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.http.json.Ascii;
+import io.ottla.platform.json.Ascii;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;

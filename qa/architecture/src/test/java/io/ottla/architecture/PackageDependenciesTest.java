@@ -46,7 +46,7 @@ class PackageDependenciesTest {
           allow("platform.concurrent"),
           allow("platform.gzip"),
           allow("platform.http"),
-          allow("platform.json", "platform.memory"),
+          allow("platform.json", "platform.memory platform.result"),
           allow("platform.memory"),
           allow("platform.metrics"),
           allow("platform.net"),
@@ -76,7 +76,9 @@ class PackageDependenciesTest {
               "replication",
               "platform.codec platform.concurrent platform.disk platform.metrics platform.time"),
           allow("replication.rpc", "platform.concurrent platform.json platform.memory security"),
-          allow("content.filter", "platform.memory platform.result storage.record content.schema"),
+          allow(
+              "content.filter",
+              "platform.json platform.memory platform.result storage.record content.schema"),
           allow("content.schema", "platform.memory"),
           allow("state.limit", "platform.result"),
           allow(
@@ -94,7 +96,7 @@ class PackageDependenciesTest {
           allow(
               "http",
               "platform.concurrent platform.http platform.memory platform.metrics platform.result",
-              "platform.gzip platform.net platform.yaml",
+              "platform.gzip platform.json platform.net platform.yaml",
               "security storage.bucket storage.record replication.rpc state content cluster"
                   + " service"),
           allow(
@@ -111,7 +113,7 @@ class PackageDependenciesTest {
           allow(
               "cli",
               "client platform.disk platform.result security storage.bucket cluster.backup.restore",
-              "platform.quantity storage.record storage.segment",
+              "platform.json platform.quantity storage.record storage.segment",
               "cluster.serving.append content.schema http.codec http.file http.json"),
           allow("ratis"),
           allow("testkit"),

@@ -3,8 +3,8 @@ package io.ottla.http.codec;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cluster.serving.append.Event;
-import io.ottla.http.json.Utf8;
 import io.ottla.http.wire.head.MediaType;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

@@ -1,13 +1,13 @@
 package io.ottla.http.codec;
 
 import io.ottla.cluster.serving.append.Event;
-import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
-import io.ottla.http.json.JsonScanner;
-import io.ottla.http.json.Utf8;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.head.RequestHeaders.RawHeader;
+import io.ottla.platform.json.Ascii;
+import io.ottla.platform.json.JsonScanner;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.ottla.http.codec;
 
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.json.Utf8;
 import io.ottla.http.problem.Problem;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.fetch.reader.EventUids;

@@ -1,10 +1,10 @@
 package io.ottla.http.codec;
 
 import io.ottla.cluster.serving.append.Event;
-import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.json.Utf8;
+import io.ottla.platform.json.Ascii;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.record.DueTime;

@@ -2,7 +2,7 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Json;
-import io.ottla.http.json.Utf8;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

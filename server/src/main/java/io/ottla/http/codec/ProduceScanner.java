@@ -2,9 +2,9 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.ProduceBody.ProduceFields;
-import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
-import io.ottla.http.json.JsonScanner;
+import io.ottla.platform.json.Ascii;
+import io.ottla.platform.json.JsonScanner;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

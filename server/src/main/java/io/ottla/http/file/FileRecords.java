@@ -2,8 +2,8 @@ package io.ottla.http.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
+import io.ottla.platform.json.Ascii;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import java.io.IOException;

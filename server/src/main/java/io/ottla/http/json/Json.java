@@ -1,6 +1,8 @@
 package io.ottla.http.json;
 
-import io.ottla.http.json.JsonScanner.ScanResult;
+import io.ottla.platform.json.Ascii;
+import io.ottla.platform.json.JsonScanner;
+import io.ottla.platform.json.JsonScanner.ScanResult;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import tools.jackson.core.JacksonException;
@@ -20,7 +22,7 @@ public final class Json {
    * The maximum nesting depth. Deeper documents are rejected, and deeper stored values are not
    * returned as JSON.
    */
-  public static final int MAX_DEPTH = 500;
+  public static final int MAX_DEPTH = JsonScanner.MAX_DEPTH;
 
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
   private static final int MAX_DOCUMENT_BYTES = 64 * 1024 * 1024;
@@ -98,7 +100,7 @@ public final class Json {
 
   /** Like {@link #scanEmbeddable(byte[], int, int)}, with a lower limit for the nesting depth. */
   public static ScanResult scanEmbeddable(byte[] bytes, int from, int to, int maxDepth) {
-    return from == to || !startsNonNullValue(bytes[from]) || isWhitespace(bytes[to - 1])
+    return from == to || !startsNonNullValue(bytes[from]) || Ascii.isWhitespace(bytes[to - 1])
         ? ScanResult.NOT_JSON
         : JsonScanner.scan(bytes, from, to, maxDepth);
   }
@@ -119,7 +121,7 @@ public final class Json {
    */
   public static int skipWhitespace(byte[] bytes, int from, int to) {
     int position = from;
-    while (position < to && bytes[position] <= ' ' && isWhitespace(bytes[position])) {
+    while (position < to && bytes[position] <= ' ' && Ascii.isWhitespace(bytes[position])) {
       position++;
     }
     return position;
@@ -131,14 +133,12 @@ public final class Json {
    */
   public static int skipTrailingWhitespace(byte[] bytes, int from, int to) {
     int position = to;
-    while (position > from && bytes[position - 1] <= ' ' && isWhitespace(bytes[position - 1])) {
+    while (position > from
+        && bytes[position - 1] <= ' '
+        && Ascii.isWhitespace(bytes[position - 1])) {
       position--;
     }
     return position;
-  }
-
-  static boolean isWhitespace(byte b) {
-    return b == ' ' || b == '\n' || b == '\r' || b == '\t';
   }
 
   private static boolean startsNonNullValue(byte b) {

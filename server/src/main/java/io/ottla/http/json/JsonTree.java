@@ -1,5 +1,6 @@
 package io.ottla.http.json;
 
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

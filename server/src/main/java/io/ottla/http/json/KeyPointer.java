@@ -1,5 +1,7 @@
 package io.ottla.http.json;
 
+import io.ottla.platform.json.Ascii;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import java.nio.ByteBuffer;

@@ -1,5 +1,6 @@
 package io.ottla.http.json;
 
+import io.ottla.platform.json.Ascii;
 import java.io.InputStream;
 import java.util.HexFormat;
 

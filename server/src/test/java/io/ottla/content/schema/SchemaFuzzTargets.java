@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.fuzz.FuzzInputs;
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
-import io.ottla.http.json.JsonScanner;
+import io.ottla.platform.json.JsonScanner;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.RandomJson;
-import io.ottla.http.json.Utf8;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.testkit.Seeds;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.codec.ProduceBody.ProduceFields;
 import io.ottla.http.json.Json;
-import io.ottla.http.json.Utf8;
+import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.testkit.Seeds;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,8 @@ package io.ottla.http.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.http.json.JsonScanner.ScanResult;
+import io.ottla.platform.json.JsonScanner;
+import io.ottla.platform.json.JsonScanner.ScanResult;
 import io.ottla.testkit.Seeds;
 import java.util.Random;
 import java.util.stream.LongStream;

@@ -2,7 +2,7 @@ package io.ottla.http.handler.schedule;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.json.Utf8;
+import io.ottla.platform.json.Utf8;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.schedule.ScheduleUpdate;
 import java.util.HashMap;

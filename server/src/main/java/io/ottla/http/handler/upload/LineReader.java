@@ -2,10 +2,10 @@ package io.ottla.http.handler.upload;
 
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.LineParser;
-import io.ottla.http.json.Ascii;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.body.ByteSource;
 import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.platform.json.Ascii;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;

@@ -1,15 +1,18 @@
-package io.ottla.http.json;
+package io.ottla.platform.json;
 
-import static io.ottla.http.json.Ascii.HIGH_BITS;
-import static io.ottla.http.json.Ascii.LONGS;
-import static io.ottla.http.json.Ascii.ONES;
+import static io.ottla.platform.json.Ascii.HIGH_BITS;
+import static io.ottla.platform.json.Ascii.LONGS;
+import static io.ottla.platform.json.Ascii.ONES;
 
 /**
  * Validates that bytes are exactly one JSON value in UTF-8 (RFC 8259). Applies the same rules as
- * the parsers from {@link Json}, but is several times faster. Every value returned to a client is
- * validated, so this scan is a significant part of the cost of a read. Not thread-safe.
+ * Jackson's parsers, but is several times faster. Every value returned to a client is validated, so
+ * this scan is a significant part of the cost of a read. Not thread-safe.
  */
 public final class JsonScanner {
+  /** The maximum nesting depth of any JSON that the server accepts or returns. */
+  public static final int MAX_DEPTH = 500;
+
   private static final int NOT_JSON = -1;
   private static final long[] NO_LEVELS = {};
 
@@ -50,14 +53,14 @@ public final class JsonScanner {
 
   /** Scans {@code bytes[from, to)}. Whitespace around the value is allowed. */
   public static ScanResult scan(byte[] bytes, int from, int to) {
-    return scan(bytes, from, to, Json.MAX_DEPTH);
+    return scan(bytes, from, to, MAX_DEPTH);
   }
 
   /**
    * Scans {@code bytes[from, to)} with a custom depth limit. A more deeply nested value is reported
    * as invalid.
    *
-   * @param maxDepth at most {@link Json#MAX_DEPTH}
+   * @param maxDepth at most {@link #MAX_DEPTH}
    */
   public static ScanResult scan(byte[] bytes, int from, int to, int maxDepth) {
     JsonScanner scanner = new JsonScanner(bytes, to, maxDepth);
@@ -79,7 +82,7 @@ public final class JsonScanner {
    * Finds the end of the value that starts at {@code from}, ignoring anything after it. Does not
    * validate UTF-8. May be called repeatedly.
    *
-   * @param depthLimit the maximum nesting depth, at most {@link Json#MAX_DEPTH}
+   * @param depthLimit the maximum nesting depth, at most {@link #MAX_DEPTH}
    * @return the position after the value, or -1 if no valid value starts there
    */
   public int findValueEnd(int from, int depthLimit) {
@@ -156,7 +159,7 @@ public final class JsonScanner {
       return;
     }
     if (deepObjectBits.length == 0) {
-      deepObjectBits = new long[Json.MAX_DEPTH / Long.SIZE + 1];
+      deepObjectBits = new long[MAX_DEPTH / Long.SIZE + 1];
     }
     int index = level / Long.SIZE;
     deepObjectBits[index] = isObject ? deepObjectBits[index] | bit : deepObjectBits[index] & ~bit;
@@ -239,7 +242,7 @@ public final class JsonScanner {
 
   private int skipWhitespace(int from) {
     int pos = from;
-    while (pos < to && bytes[pos] <= ' ' && Json.isWhitespace(bytes[pos])) {
+    while (pos < to && bytes[pos] <= ' ' && Ascii.isWhitespace(bytes[pos])) {
       hasLineBreak |= bytes[pos] == '\n' || bytes[pos] == '\r';
       pos++;
     }

@@ -1,4 +1,4 @@
-package io.ottla.http.json;
+package io.ottla.platform.json;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -17,6 +17,11 @@ public final class Ascii {
 
   public static byte[] bytes(String ascii) {
     return ascii.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Returns whether JSON allows the byte between its tokens. */
+  public static boolean isWhitespace(byte b) {
+    return b == ' ' || b == '\n' || b == '\r' || b == '\t';
   }
 
   /** Returns whether {@code bytes[from, to)} begins with {@code prefix}. */

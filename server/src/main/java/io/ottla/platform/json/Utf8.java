@@ -1,9 +1,9 @@
-package io.ottla.http.json;
+package io.ottla.platform.json;
+
+import static io.ottla.platform.json.Ascii.HIGH_BITS;
+import static io.ottla.platform.json.Ascii.LONGS;
 
 import io.ottla.platform.result.ServiceException;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -11,10 +11,6 @@ import java.nio.charset.StandardCharsets;
  * above U+10FFFF).
  */
 public final class Utf8 {
-  private static final VarHandle LONGS =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final long HIGH_BITS = 0x8080808080808080L;
-
   private Utf8() {}
 
   /** Returns whether {@code bytes[from, to)} is valid UTF-8. */
