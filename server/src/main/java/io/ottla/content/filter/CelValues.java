@@ -20,12 +20,7 @@ final class CelValues {
 
   /** Like {@link #ofBytes(byte[])}. Does not change the buffer's position. */
   static Object ofBytes(@Nullable ByteBuffer buffer) {
-    if (buffer == null) {
-      return NullValue.NULL_VALUE;
-    }
-    byte[] bytes = new byte[buffer.remaining()];
-    buffer.get(buffer.position(), bytes);
-    return ofBytes(bytes);
+    return ofBytes(copyOf(buffer));
   }
 
   /**
@@ -40,6 +35,15 @@ final class CelValues {
     boolean isValid =
         text.indexOf(REPLACEMENT_CHARACTER) < 0 || Arrays.equals(text.getBytes(UTF_8), bytes);
     return isValid ? text : CelByteString.of(bytes);
+  }
+
+  static byte @Nullable [] copyOf(@Nullable ByteBuffer buffer) {
+    if (buffer == null) {
+      return null;
+    }
+    byte[] bytes = new byte[buffer.remaining()];
+    buffer.get(buffer.position(), bytes);
+    return bytes;
   }
 
   /** Converts claims. Omits null values, which would equal the key of any event without one. */

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
   private static final Object NULL = NullValue.NULL_VALUE;
   private static final Object ERROR = Verdict.ERROR;
   private static final String INDEX = "_[_]";
+  private static final Set<String> ORDERINGS = Set.of("_<_", "_<=_", "_>_", "_>=_");
 
   Verdict verdictOf(CelExpr filter) {
     if (condition(filter) instanceof Boolean matches) {
@@ -142,11 +144,21 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
     if (function.equals(INDEX)) {
       return element(operands.getFirst(), operands.getLast());
     }
-    // Most filters compare two strings, which is much faster without cel-java.
+    // Most filters compare two strings or numbers, which is much faster without cel-java.
     if (function.equals("_==_")
         && operands.getFirst() instanceof String left
         && operands.getLast() instanceof String right) {
       return left.equals(right);
+    }
+    if (ORDERINGS.contains(function)
+        && isExact(operands.getFirst())
+        && isExact(operands.getLast())) {
+      double left = ((Number) operands.getFirst()).doubleValue();
+      double right = ((Number) operands.getLast()).doubleValue();
+      // cel-java has its own rules for the sign of zero.
+      if (left != right) {
+        return left < right == (function.charAt(1) == '<');
+      }
     }
     boolean lacksValue =
         switch (function) {
@@ -162,5 +174,11 @@ record Evaluation(CelVariableResolver variables, boolean isStrict) {
     }
     // The functions of one operand measure or convert it. All others are conditions.
     return operands.size() == 1 ? NULL : false;
+  }
+
+  /** Returns whether a value is a number that a double represents exactly. */
+  private static boolean isExact(Object value) {
+    return (value instanceof Double real && !real.isNaN())
+        || (value instanceof Long integer && integer > -(1L << 53) && integer < 1L << 53);
   }
 }

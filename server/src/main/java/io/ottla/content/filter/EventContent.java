@@ -189,7 +189,12 @@ public final class EventContent {
 
   /** Parses parts of the value, without caching. Returns empty if they have too many elements. */
   Optional<SizedValue> value(Projection projection) {
-    Object decoded = CelValues.ofBytes(record.readableValue());
+    byte[] bytes = CelValues.copyOf(record.readableValue());
+    SizedValue scanned = bytes == null ? null : FieldScanner.scan(bytes, projection);
+    if (scanned != null) {
+      return Optional.of(scanned);
+    }
+    Object decoded = CelValues.ofBytes(bytes);
     return decoded instanceof String text
         ? ValueParser.parse(text, projection)
         : Optional.of(new SizedValue(decoded, 1, valueBytes()));

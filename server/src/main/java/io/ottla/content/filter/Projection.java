@@ -1,5 +1,7 @@
 package io.ottla.content.filter;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -11,12 +13,32 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isEntire whether the entire value is used
  * @param fields otherwise, the fields that are used if the value is an object
+ * @param nameBits a Bloom filter of the names of those fields
  */
-record Projection(boolean isEntire, Map<String, Projection> fields) {
+record Projection(boolean isEntire, Map<String, Projection> fields, long nameBits) {
   static final Projection ENTIRE = new Projection(true, Map.of());
 
   /** Keeps a scalar, but none of the content of an object or array. */
   static final Projection SHALLOW = new Projection(false, Map.of());
+
+  Projection(boolean isEntire, Map<String, Projection> fields) {
+    this(
+        isEntire,
+        fields,
+        fields.keySet().stream()
+            .map(name -> name.getBytes(UTF_8))
+            .mapToLong(name -> bitOf(name, 0, name.length))
+            .reduce(0, (a, b) -> a | b));
+  }
+
+  private static long bitOf(byte[] utf8, int from, int to) {
+    return from == to ? 1 : 1L << (to - from + 7 * utf8[from] + utf8[to - 1]);
+  }
+
+  /** Returns false for most names that {@link #fields} lacks, without decoding them. */
+  boolean mayUse(byte[] utf8, int from, int to) {
+    return (nameBits & bitOf(utf8, from, to)) != 0;
+  }
 
   /** Returns the projection that keeps only the scalars at the given sequences of field names. */
   static Projection ofScalars(List<List<String>> paths) {

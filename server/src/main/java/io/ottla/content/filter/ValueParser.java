@@ -1,6 +1,7 @@
 package io.ottla.content.filter;
 
 import dev.cel.common.values.NullValue;
+import io.ottla.platform.json.JsonScanner;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,13 +20,10 @@ final class ValueParser {
   /** The maximum number of scalars, lists and maps in a result. They need about 10 MiB. */
   static final int MAX_ELEMENTS = 100_000;
 
-  /** The depth up to which the HTTP API returns a stored value as JSON. */
-  private static final int MAX_DEPTH = 500;
-
   /** The longest text of a number with its separator. */
   private static final int PRINTED_CHARS_PER_ELEMENT = 26;
 
-  private static final int LEVELS_PER_COUNTED_COPY = 4;
+  static final int LEVELS_PER_COUNTED_COPY = 4;
 
   /** Does not canonicalize field names, since a shared symbol table would retain them. */
   private static final JsonFactory FACTORY =
@@ -33,17 +31,20 @@ final class ValueParser {
           .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .streamReadConstraints(
               StreamReadConstraints.builder()
-                  .maxNestingDepth(MAX_DEPTH)
+                  .maxNestingDepth(JsonScanner.MAX_DEPTH)
                   .maxNumberLength(Integer.MAX_VALUE)
                   .maxNameLength(Integer.MAX_VALUE)
                   .build())
           .build();
 
   private final JsonParser parser;
+  private final int outerDepth;
   private int elements;
   private long chars;
 
-  private ValueParser(JsonParser parser) {
+  private ValueParser(JsonParser parser, int outerDepth, int elements) {
+    this.outerDepth = outerDepth;
+    this.elements = elements;
     this.parser = parser;
   }
 
@@ -53,9 +54,20 @@ final class ValueParser {
    * @return empty if those parts have more than {@link #MAX_ELEMENTS} elements
    */
   static Optional<SizedValue> parse(String text, Projection projection) {
+    return parsePart(text, projection, 0, 0);
+  }
+
+  /**
+   * Like {@link #parse}, for a value within a document.
+   *
+   * @param outerDepth the number of objects around it
+   * @param earlierElements those of the document so far, which the result includes
+   */
+  static Optional<SizedValue> parsePart(
+      String text, Projection projection, int outerDepth, int earlierElements) {
     try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
       if (parser.nextToken() != null) {
-        var valueParser = new ValueParser(parser);
+        var valueParser = new ValueParser(parser, outerDepth, earlierElements);
         Object value = valueParser.readValue(projection);
         if (valueParser.isTooLarge()) {
           return Optional.empty();
@@ -134,6 +146,6 @@ final class ValueParser {
    * errors, which copies their text at each level of nesting.
    */
   private long nestingCopies() {
-    return parser.streamReadContext().getNestingDepth() / LEVELS_PER_COUNTED_COPY;
+    return (outerDepth + parser.streamReadContext().getNestingDepth()) / LEVELS_PER_COUNTED_COPY;
   }
 }
