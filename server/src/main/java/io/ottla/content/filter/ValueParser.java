@@ -146,6 +146,7 @@ final class ValueParser {
    * errors, which copies their text at each level of nesting.
    */
   private long nestingCopies() {
-    return (outerDepth + parser.streamReadContext().getNestingDepth()) / LEVELS_PER_COUNTED_COPY;
+    return ((long) outerDepth + parser.streamReadContext().getNestingDepth())
+        / LEVELS_PER_COUNTED_COPY;
   }
 }

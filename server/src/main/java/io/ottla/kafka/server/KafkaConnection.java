@@ -67,6 +67,7 @@ final class KafkaConnection implements EvictableClient {
   private static final Duration MAX_THROTTLE_SLEEP = Duration.ofSeconds(1);
 
   private final TransportLayer transport;
+  private final SendBuffer sendBuffer;
   private final ListenerBroker broker;
   private final KafkaServerContext context;
   private final ConnectionTimers timers = new ConnectionTimers();
@@ -87,6 +88,7 @@ final class KafkaConnection implements EvictableClient {
 
   KafkaConnection(TransportLayer transport, ListenerBroker broker, KafkaServerContext context) {
     this.transport = transport;
+    this.sendBuffer = new SendBuffer(transport, context.largeSendBuffers());
     this.broker = broker;
     this.context = context;
     this.authenticator =
@@ -172,6 +174,7 @@ final class KafkaConnection implements EvictableClient {
       close();
       // A share fetch that is still running may acquire records, which its session must release.
       pending.close(authenticator::endSessions);
+      sendBuffer.close();
       resources.close();
     }
   }
@@ -542,7 +545,7 @@ final class KafkaConnection implements EvictableClient {
       ResponseBuffer response =
           ResponseBuffer.of(
               header.correlationId(), api.key(), version, body.data(), frame.budget());
-      response.writeTo(transport, timers);
+      sendBuffer.write(response.sizeBytes(), () -> response.writeTo(transport, timers));
       metrics().sentBytes().add(response.sizeBytes());
       if (error != Errors.NONE) {
         metrics().recordError(error.name());

@@ -36,9 +36,6 @@ public final class KafkaListener implements AutoCloseable {
    */
   private static final int BACKLOG = 65_535;
 
-  /** Socket send buffer size. Without an explicit size, the kernel grows it to megabytes. */
-  private static final int SEND_BUFFER_BYTES = 128 * 1024;
-
   /** Time that in-flight requests get to complete when the listener is closed. */
   private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
@@ -132,8 +129,8 @@ public final class KafkaListener implements AutoCloseable {
     try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
       socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-      socket.setOption(StandardSocketOptions.SO_SNDBUF, SEND_BUFFER_BYTES);
-      KafkaConnection connection = new KafkaConnection(createTransport(socket), broker, context);
+      socket.setOption(StandardSocketOptions.SO_SNDBUF, SendBuffer.USUAL_BYTES);
+      var connection = new KafkaConnection(createTransport(socket), broker, context);
       connections.add(connection);
       if (!closed && context.connectionQuotas().tryRegister(connection)) {
         Thread.ofVirtual().name("kafka-client").start(() -> serve(connection));

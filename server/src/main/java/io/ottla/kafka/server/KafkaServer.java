@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashMultiCollection;
 
 /**
@@ -99,7 +100,9 @@ public final class KafkaServer implements AutoCloseable {
                 config.timeouts().write()),
             metrics);
     return new KafkaServer(
-        new KafkaServerContext(config, apis, services, quotas, metrics), shareSessions);
+        new KafkaServerContext(
+            config, apis, services, quotas, new Semaphore(SendBuffer.MAX_LARGE_BUFFERS), metrics),
+        shareSessions);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.ottla.kafka.wire;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
@@ -41,6 +42,11 @@ public final class PlaintextTransportLayer implements TransportLayer {
   @Override
   public void handshake() {
     // Plaintext connections have no handshake.
+  }
+
+  @Override
+  public void setSendBufferBytes(int bytes) throws IOException {
+    channel.setOption(StandardSocketOptions.SO_SNDBUF, bytes);
   }
 
   @Override

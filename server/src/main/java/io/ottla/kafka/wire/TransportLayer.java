@@ -15,6 +15,9 @@ public interface TransportLayer extends Closeable {
   /** Maximum size of a single read, or of a single write from a heap buffer. */
   int MAX_TRANSFER_BYTES = 64 * 1024;
 
+  /** Sets the size of the socket's send buffer, which the kernel may limit. */
+  void setSendBufferBytes(int bytes) throws IOException;
+
   /** Blocks until data is available. Returns the number of bytes read, or -1 at end of stream. */
   int read(ByteBuffer target) throws IOException;
 

@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: a partition's records and offsets are read only after its leadership was confirmed
  * as of the start of the fetch. That is checked after the wait for records. The replication of the
  * records that end the wait then serves as the confirmation, for all waiting fetches.
+ *
+ * <p>A fetch that is far from the end of all its partitions accepts an earlier confirmation. Its
+ * records are committed whoever leads now, and a stale end offset still tells it to continue.
  */
 public final class FetchBatches {
   /** Maximum size of a response. A single batch may exceed it. */
@@ -44,6 +48,12 @@ public final class FetchBatches {
 
   /** How often a fetch that waits for the bucket checks all its partitions. */
   private static final Duration DOWNLOAD_CHECK_INTERVAL = Duration.ofMillis(5);
+
+  /** Exceeds a response, plus the batch by which the size of a backlog may be overestimated. */
+  private static final long MIN_BACKLOG_BYTES = 2L * MAX_BYTES;
+
+  /** How long a deposed leader may serve a backlog, which its successor could have deleted. */
+  private static final Duration BACKLOG_CONFIRMATION_AGE = Duration.ofMillis(500);
 
   private final TopicResolver resolver;
   private final TopicTraffic traffic;
@@ -168,9 +178,10 @@ public final class FetchBatches {
     public List<FetchedPartition> read(ReadBufferPool.BufferLease lease)
         throws InterruptedException {
       List<PartitionLocation> locations = needsWait ? awaitData() : initialLocations;
+      long sinceNanos = startNanos - (isCatchingUp() ? BACKLOG_CONFIRMATION_AGE.toNanos() : 0);
       while (true) {
         locations =
-            leaderPartitions.confirm(locations, i -> requests.get(i).partition(), startNanos);
+            leaderPartitions.confirm(locations, i -> requests.get(i).partition(), sinceNanos);
         BatchCollector collector = new BatchCollector(limits, lease, traffic);
         List<FetchedPartition> results = collector.collect(locations, requests);
         if (!collector.awaitsDownload()
@@ -181,6 +192,15 @@ public final class FetchBatches {
         Thread.sleep(DOWNLOAD_CHECK_INTERVAL);
         locations = locatePartitions();
       }
+    }
+
+    private boolean isCatchingUp() {
+      return !needsWait
+          && leaderPartitions.cluster().isMultiNode()
+          && IntStream.range(0, requests.size())
+              .allMatch(i ->
+                  initialLocations.get(i) instanceof PartitionLocation.Local local
+                      && hasBacklog(local, requests.get(i)));
     }
 
     private List<PartitionLocation> locatePartitions() {
@@ -209,6 +229,23 @@ public final class FetchBatches {
         return Collections.nCopies(
             requests.size(), LeaderPartitions.unavailable(UnavailableReason.NOT_LEADER));
       }
+    }
+  }
+
+  /** The size of an offloaded segment, or of an open transaction, says too little. */
+  private static boolean hasBacklog(PartitionLocation.Local local, PartitionFetch request) {
+    PartitionReader reader = local.reader();
+    PartitionId id = local.id();
+    try {
+      return reader.sizeBytesFrom(id.topicId(), id.partition(), request.offset())
+              > MIN_BACKLOG_BYTES
+          && request.offset() >= reader.remoteEndOffset(id.topicId(), id.partition())
+          && reader
+              .offsets(id.topicId(), id.partition())
+              .filter(offsets -> request.partition().readLimit(offsets) == offsets.logEndOffset())
+              .isPresent();
+    } catch (IOException e) {
+      return false; // the read reports the error
     }
   }
 

@@ -48,8 +48,14 @@ public interface ReadTarget {
     private final int requiredBytes;
 
     public TargetFullException(int requiredBytes) {
-      super("cannot allocate a read buffer of %d bytes".formatted(requiredBytes));
+      super("the read buffer is too small");
       this.requiredBytes = requiredBytes;
+    }
+
+    /** Most fetches get their first buffer this way, and never print the trace. */
+    @Override
+    public synchronized Throwable fillInStackTrace() {
+      return this;
     }
 
     /** Returns the buffer capacity that the read requires. */

@@ -18,8 +18,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -126,6 +128,34 @@ class WaitingReadersTest {
     }
     assertThat(poll.get().status()).isEqualTo(503);
     topicPoll.get().problem(503, "no_leader");
+  }
+
+  @Test
+  void leaderWithoutAMajoritySoonStopsServingABacklog() throws Exception {
+    var group = cluster(1).dataGroup(cluster(1).view().topic("t").orElseThrow(), 0);
+    int leader = group.leaderNode().orElseThrow();
+    byte[] noise = new byte[700_000];
+    new Random(1).nextBytes(noise);
+    String event =
+        "{\"partition\":0,\"value_base64\":\"" + Base64.getEncoder().encodeToString(noise) + "\"}";
+    for (int i = 0; i < 14; i++) {
+      nodes.api(leader).post("/events?topic=t", event).ok(201);
+    }
+    assertThat(read(beginFetch(leader, group.number(), 0, Duration.ZERO)))
+        .isInstanceOf(FetchedPartition.Batches.class);
+
+    for (int node : nodes.ids()) {
+      if (node != leader) {
+        PeerServices.disconnect(nodes.nodes(node));
+      }
+    }
+
+    PendingFetch ofLastEvent = beginFetch(leader, group.number(), 13, Duration.ZERO);
+    assertThat(read(ofLastEvent)).isInstanceOf(FetchedPartition.Unavailable.class);
+    await()
+        .until(() ->
+            read(beginFetch(leader, group.number(), 0, Duration.ZERO))
+                instanceof FetchedPartition.Unavailable);
   }
 
   private Cluster cluster(int node) {

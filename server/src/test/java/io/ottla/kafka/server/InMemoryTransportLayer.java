@@ -70,6 +70,9 @@ final class InMemoryTransportLayer implements TransportLayer {
   public void shutdownOutput() {}
 
   @Override
+  public void setSendBufferBytes(int bytes) {}
+
+  @Override
   public InetSocketAddress remoteAddress() {
     return new InetSocketAddress(address, 1);
   }
