@@ -79,7 +79,7 @@ class PackageDependenciesTest {
           allow(
               "content.filter",
               "platform.json platform.memory platform.result storage.record content.schema"),
-          allow("content.schema", "platform.memory"),
+          allow("content.schema", "platform.json platform.memory"),
           allow("state.limit", "platform.result"),
           allow(
               "state.group",

@@ -2,6 +2,7 @@ package io.ottla.content.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.platform.json.JsonErrors;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -90,7 +91,11 @@ final class JsonTrees {
       return new JsonTrees(parser, nodes, Purpose.SCHEMA).readDocument();
     } catch (JacksonException e) {
       throw new InvalidSchemaException(
-          "the schema is not valid JSON" + position(e) + ": " + e.getOriginalMessage(), e);
+          "the schema is not valid JSON"
+              + position(e)
+              + ": "
+              + JsonErrors.withoutInternals(e.getOriginalMessage()),
+          e);
     } catch (SchemaViolationException e) {
       throw new InvalidSchemaException(e.getMessage(), e);
     }

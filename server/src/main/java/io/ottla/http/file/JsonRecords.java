@@ -1,10 +1,10 @@
 package io.ottla.http.file;
 
 import io.ottla.http.json.Json;
+import io.ottla.platform.json.JsonErrors;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.util.function.LongConsumer;
-import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
@@ -26,10 +26,6 @@ public final class JsonRecords extends FileRecords {
           .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .rootValueSeparator("")
           .build();
-
-  /** The end of a message, where Jackson refers to its own settings and classes. */
-  private static final Pattern INTERNALS =
-      Pattern.compile("(?s)(: enable | \\((start marker|for |not recognized|\\d+, from)).*");
 
   private final ByteArrayOutputStream json = new ByteArrayOutputStream();
   private final JsonGenerator generator = FACTORY.createGenerator(ObjectWriteContext.empty(), json);
@@ -93,6 +89,6 @@ public final class JsonRecords extends FileRecords {
         "The JSON is not valid near column %s: %s."
             .formatted(
                 parser.currentLocation().getColumnNr(),
-                INTERNALS.matcher(syntax.getOriginalMessage()).replaceFirst("")));
+                JsonErrors.withoutInternals(syntax.getOriginalMessage())));
   }
 }

@@ -77,7 +77,7 @@ record ClusterJson(
   /** A topic in the description of its cluster. */
   private record TopicOutlineJson(String name, List<PartitionJson> partitionDetails) {
     static TopicOutlineJson of(TopicDescription topic) {
-      return new TopicOutlineJson(topic.name(), PartitionJson.of(topic));
+      return new TopicOutlineJson(topic.name(), PartitionJson.withStates(topic));
     }
   }
 

@@ -2,6 +2,7 @@ package io.ottla.http.handler;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.ottla.service.admin.ReplicaState;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
@@ -17,6 +18,7 @@ import java.util.OptionalInt;
  *
  * @param replicaDetails the directory and size of each replica; only in the description of one
  *     topic
+ * @param replicaStates omitted in a list of topics
  * @param waitsFor omitted unless a transaction is open in the partition
  * @param unavailable omitted unless the only copy of offloaded events is damaged
  */
@@ -28,6 +30,7 @@ record PartitionJson(
     long endOffset,
     long lastStableOffset,
     @JsonInclude(Include.NON_ABSENT) Optional<List<ReplicaDescription>> replicaDetails,
+    @JsonInclude(Include.NON_EMPTY) List<ReplicaState> replicaStates,
     @JsonInclude(Include.NON_ABSENT) Optional<BlockingTransactionJson> waitsFor,
     @JsonInclude(Include.NON_EMPTY) List<RangeJson> unavailable) {
   /** Consecutive offsets, including the last. */
@@ -65,6 +68,7 @@ record PartitionJson(
                 endOffset,
                 lastStableOffset,
                 replicaDetails,
+                replicaStates,
                 Optional.of(blocking),
                 unavailable))
         .orElse(this);
@@ -72,17 +76,28 @@ record PartitionJson(
 
   /** Returns the partitions of a topic without replica details. */
   public static List<PartitionJson> of(TopicDescription topic) {
-    return topic.partitions().stream().map(partition -> of(partition, Optional.empty())).toList();
+    return topic.partitions().stream()
+        .map(partition -> of(partition, Optional.empty(), List.of()))
+        .toList();
+  }
+
+  static List<PartitionJson> withStates(TopicDescription topic) {
+    return topic.partitions().stream()
+        .map(partition -> of(partition, Optional.empty(), partition.replicaStates()))
+        .toList();
   }
 
   static List<PartitionJson> withReplicas(TopicDescription topic) {
     return topic.partitions().stream()
-        .map(partition -> of(partition, Optional.of(partition.replicaDetails())))
+        .map(partition ->
+            of(partition, Optional.of(partition.replicaDetails()), partition.replicaStates()))
         .toList();
   }
 
   private static PartitionJson of(
-      PartitionDescription partition, Optional<List<ReplicaDescription>> replicaDetails) {
+      PartitionDescription partition,
+      Optional<List<ReplicaDescription>> replicaDetails,
+      List<ReplicaState> replicaStates) {
     return new PartitionJson(
         partition.partition(),
         partition.leader(),
@@ -91,6 +106,7 @@ record PartitionJson(
         partition.endOffset(),
         partition.lastStableOffset(),
         replicaDetails,
+        replicaStates,
         Optional.empty(),
         partition.unavailable().stream()
             .map(range -> new RangeJson(range.firstOffset(), range.nextOffset() - 1))

@@ -91,6 +91,7 @@ public final class SearchRoutes {
             "key",
             "key_base64",
             "text",
+            "loose",
             "header",
             "filter",
             "since",
@@ -109,7 +110,13 @@ public final class SearchRoutes {
         throw fields.invalid("since", "must not be later than \"until\"");
       }
       EventFilter filter =
-          new EventFilter(fields.key(), parseText(fields), fields.text("header"), since, until);
+          new EventFilter(
+              fields.key(),
+              parseText(fields),
+              fields.bool("loose").orElse(false),
+              fields.text("header"),
+              since,
+              until);
       return new SearchRequest(
           fields.text("cluster"),
           fields.requiredText("topic"),
@@ -161,7 +168,8 @@ public final class SearchRoutes {
                   since,
                   until)
               .hashCode()
-          + fields.text("filter").hashCode();
+          + fields.text("filter").hashCode()
+          + fields.bool("loose").hashCode();
     }
   }
 }

@@ -499,7 +499,7 @@ final class Dispatcher {
         return Reply.allow(allow);
       }
       if (stopping || (table == null && match instanceof Match.NotFound)) {
-        throw RequestErrors.notServing(headers, stopping);
+        return RequestErrors.notServing(headers, stopping);
       }
       Match.Found found = RequestErrors.requireRoute(match, request);
       exchange.route = found.route();

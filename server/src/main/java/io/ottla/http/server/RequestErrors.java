@@ -12,6 +12,7 @@ import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Builds the error responses of the dispatcher. */
@@ -54,12 +55,19 @@ final class RequestErrors {
     }
   }
 
-  static ServiceException notServing(RequestHeaders headers, boolean isStopping) {
+  /** A browser that opens a page gets a sentence, and loads the page again by itself. */
+  static Reply notServing(RequestHeaders headers, boolean isStopping) {
     if (headers.list("Accept").contains("text/event-stream")) {
       // A browser reopens an event stream after a closed connection, but not after an error status.
       throw new CloseConnectionException("The server is starting or stopping.");
     }
-    return (isStopping ? HttpErrors.STOPPING : STARTING).exception();
+    ServiceError error = isStopping ? HttpErrors.STOPPING : STARTING;
+    if (!headers.list("Accept").contains("text/html")) {
+      throw error.exception();
+    }
+    Reply.Buffered text = Reply.text(error.detail());
+    return new Reply.Buffered(
+        503, text.contentType(), text.body(), Map.of("Refresh", "1"), Optional.empty());
   }
 
   static Match.Found requireRoute(Match match, RequestHead request) {

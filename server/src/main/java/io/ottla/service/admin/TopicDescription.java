@@ -52,6 +52,7 @@ public record TopicDescription(
       long endOffset,
       long lastStableOffset,
       List<ReplicaDescription> replicaDetails,
+      List<ReplicaState> replicaStates,
       List<BackupDamage.OffsetRange> unavailable) {}
 
   /**

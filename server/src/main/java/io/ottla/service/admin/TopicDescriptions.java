@@ -18,6 +18,7 @@ import io.ottla.state.partition.PartitionReader.LogInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -150,6 +151,24 @@ final class TopicDescriptions {
         offsets.logEndOffset(),
         offsets.lastStableOffset(),
         List.copyOf(replicas),
+        statesOf(cluster, group, leader, replicas),
         cluster.view().backupDamage().unavailableRanges(topic.id(), partition));
+  }
+
+  private static List<ReplicaState> statesOf(
+      Cluster cluster,
+      ClusterDataGroup group,
+      OptionalInt leader,
+      List<ReplicaDescription> running) {
+    long endOffset = running.stream().mapToLong(ReplicaDescription::endOffset).max().orElse(0);
+    Map<Integer, ReplicaState> states = new LinkedHashMap<>();
+    group.replicas().forEach(broker -> states.put(broker.id(), ReplicaState.offline(broker.id())));
+    for (ReplicaDescription replica : running) {
+      int id = replica.broker();
+      boolean hasCaughtUp = cluster.locator().hasInSyncReplica(id, group.number());
+      states.put(
+          id, ReplicaState.running(id, leader, endOffset - replica.endOffset(), hasCaughtUp));
+    }
+    return List.copyOf(states.values());
   }
 }

@@ -350,19 +350,24 @@ public final class Schedules {
     });
   }
 
-  /** Publishes the schedule's event once, for the present time. The watermark does not change. */
-  public PublishedEvent run(Optional<String> clusterName, String name) {
+  /**
+   * Publishes the schedule's event once, for the present time. The watermark does not change.
+   *
+   * @param id the event's id, which makes a retry safe
+   */
+  public PublishedEvent run(Optional<String> clusterName, String name, Optional<String> id) {
     var audit = AuditedOperation.begin(OperationType.SCHEDULE_RUN, name).in(clusterName);
     return audit.call(() -> {
       ScheduleRef ref = findOwn(clusterName, name, audit);
       ServingCluster cluster = ref.cluster();
       Schedule schedule = ref.schedule();
       var occurrence = new Occurrence(schedule.id(), cluster.clock().wallMs(), 0);
+      Event content = ScheduleEvents.eventOf(schedule, occurrence);
       var request =
           new ProduceRequest(
               Optional.of(cluster.name()),
               schedule.topic(),
-              List.of(ScheduleEvents.eventOf(schedule, occurrence)),
+              List.of(id.map(content::withId).orElse(content)),
               TIMEOUT,
               Optional.empty());
       var result =

@@ -21,7 +21,7 @@ final class RecordFilter {
   private final EventFilter filter;
   private final Optional<BytePattern> key;
   private final boolean isKeyText;
-  private final Optional<BytePattern> text;
+  private final Optional<TextPattern> text;
   private final boolean textMayBeEscaped;
 
   /** The header filter up to its first colon. Every matching record contains these bytes. */
@@ -31,7 +31,7 @@ final class RecordFilter {
     this.filter = filter;
     this.key = filter.key().map(BytePattern::new);
     this.isKeyText = ReadFilter.NONE.withKey(filter.key()).keyText().isPresent();
-    this.text = filter.text().map(BytePattern::new);
+    this.text = filter.text().map(bytes -> new TextPattern(bytes, filter.isLoose()));
     this.textMayBeEscaped = filter.text().filter(JsonEscapes::mayBeEscaped).isPresent();
     this.headerPrefix = filter.header().map(RecordFilter::prefixOf);
   }
@@ -60,7 +60,8 @@ final class RecordFilter {
 
   /** Returns false if the text occurs in none of the part's values as they are stored. */
   boolean mayContainText(RecordScanner records) {
-    return occursIn(text, records)
+    return text.isEmpty()
+        || text.get().occursIn(records.array(), records.recordsStart(), records.recordsEnd())
         || needsDecoding(records.array(), records.recordsStart(), records.recordsEnd());
   }
 
@@ -109,7 +110,7 @@ final class RecordFilter {
   }
 
   /** Returns whether a value contains the text, either literally or with JSON escape sequences. */
-  private boolean containsText(BytePattern pattern, byte[] bytes, int from, int to) {
+  private boolean containsText(TextPattern pattern, byte[] bytes, int from, int to) {
     if (pattern.occursIn(bytes, from, to)) {
       return true;
     }

@@ -58,8 +58,8 @@ public final class LogTimestamps {
   }
 
   /**
-   * Approximates the offset of {@link #findFirstAtOrAfter} from indexes and batch headers, without
-   * reading records. The result lies between the start and end offsets, and is monotonic in the
+   * Approximates the offset of {@link #findFirstAtOrAfter} from indexes and batch headers, and
+   * rarely from records. The result lies between the start and end offsets, and is monotonic in the
    * timestamp as long as the log does not change. Corruption reduces its accuracy.
    */
   OptionalLong estimateOffset(long timestampMs) throws IOException {

@@ -33,6 +33,9 @@ record SegmentReader(
    */
   private static final int READ_AHEAD_BYTES = 2 * Segment.DEFAULT_INDEX_INTERVAL_BYTES;
 
+  private static final long MAX_INTERPOLATED_MS = 60_000;
+  private static final int MAX_DECODED_RECORDS = 2048;
+
   /** See {@link Segment#read}. */
   ByteBuffer read(SegmentIndexes indexes, long offset, int maxBytes, ReadTarget target)
       throws IOException {
@@ -197,6 +200,13 @@ record SegmentReader(
         new BatchScanner(file, path, scanStartPosition(indexes, timestampMs), sizeBytes);
     while (scanner.next()) {
       if (scanner.maxTimestampMs() >= timestampMs) {
+        RecordScanner records =
+            hasOwnTimestamps(scanner) ? scannerOrNull(scanner.readBatch()) : null;
+        while (records != null && records.next()) {
+          if (records.timestampMs() >= timestampMs) {
+            return OptionalLong.of(records.offset());
+          }
+        }
         double spanMs = scanner.maxTimestampMs() - scanner.baseTimestampMs();
         double fraction =
             spanMs <= 0 ? 0 : Math.max(0, timestampMs - scanner.baseTimestampMs()) / spanMs;
@@ -207,6 +217,15 @@ record SegmentReader(
     return OptionalLong.empty();
   }
 
+  /**
+   * Returns whether a batch spans more time than a producer waits to fill one, and is cheap to
+   * decode. Its timestamps then come from its events, and need not be evenly spaced.
+   */
+  private static boolean hasOwnTimestamps(BatchScanner batch) {
+    return batch.maxTimestampMs() - batch.baseTimestampMs() > MAX_INTERPOLATED_MS
+        && batch.lastOffset() - batch.baseOffset() < MAX_DECODED_RECORDS;
+  }
+
   /** See {@link SegmentTimestamps#estimateTimestamp}. */
   OptionalLong estimateTimestamp(SegmentIndexes indexes, long offset) throws IOException {
     return scanTo(indexes, offset).stream().mapToLong(BatchScanner::baseTimestampMs).findAny();
@@ -214,7 +233,7 @@ record SegmentReader(
 
   /**
    * Implements {@link SegmentTimestamps#interpolateTimestamp}. Decodes a batch only if it has a
-   * timestamp after {@code maxPlausibleMs}.
+   * timestamp after {@code maxPlausibleMs}, or {@linkplain #hasOwnTimestamps its own timestamps}.
    */
   Optional<Long> interpolateTimestamp(SegmentIndexes indexes, long offset, long maxPlausibleMs)
       throws IOException {
@@ -222,7 +241,7 @@ record SegmentReader(
     if (batch == null) {
       return Optional.empty();
     }
-    if (batch.maxTimestampMs() > maxPlausibleMs) {
+    if (batch.maxTimestampMs() > maxPlausibleMs || hasOwnTimestamps(batch)) {
       RecordScanner records = scannerOrNull(batch.readBatch());
       while (records != null && records.next()) {
         if (records.offset() >= offset) {

@@ -32,8 +32,8 @@ public record SegmentTimestamps(Segment segment) {
 
   /**
    * Estimates the offset of the first record whose timestamp is at least {@code timestampMs}, or
-   * returns empty if there is none. Reads only batch headers, and interpolates linearly within a
-   * batch.
+   * returns empty if there is none. Interpolates linearly within a batch, unless it is small and
+   * spans a long time.
    */
   public OptionalLong estimateOffset(long timestampMs) throws IOException {
     if (segment.isRemote()) {
@@ -56,7 +56,8 @@ public record SegmentTimestamps(Segment segment) {
   /**
    * Estimates the timestamp at an offset by interpolating within its batch, or returns empty if
    * there is no such batch. A batch with a timestamp in the future is decoded instead, because that
-   * timestamp would distort the estimate for all its records.
+   * timestamp would distort the estimate for all its records. So is a small one that spans a long
+   * time.
    */
   public Optional<Long> interpolateTimestamp(long offset) throws IOException {
     if (segment.isRemote()) {

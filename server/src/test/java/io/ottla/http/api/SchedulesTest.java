@@ -180,6 +180,17 @@ class SchedulesTest {
   }
 
   @Test
+  void manualRunWithAnIdempotencyKeyPublishesOnce() {
+    create("s", HOURLY).ok(201);
+
+    for (String key : List.of("first", "first", "second")) {
+      api.post("/schedule/s/run", new byte[0], "Idempotency-Key", key).ok(200);
+    }
+
+    assertThat(times("t")).hasSize(2);
+  }
+
+  @Test
   void failingSchedulesAreProblemsDelayNoOtherAndKeepTheirTimesThroughAChange() {
     createValidatingTopic();
     List.of("gone", "fenced").forEach(name -> send("POST /topic {'name':'" + name + "'}").ok(201));

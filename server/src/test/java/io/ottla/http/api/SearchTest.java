@@ -86,6 +86,13 @@ class SearchTest {
         "since   | 4000             | 6 5 4",
         "until   | 2000             | 2 1",
         "until   | 1970-01-01T00:00:03Z | 3 2 1",
+        "text  | ann           |",
+        "text  | ann&loose=true | 1",
+        "text  | \"USER\": \"ann&loose=true | 1",
+        "text  | [1,{&loose=true | 2",
+        "text  | JÖRG&loose=true | 2",
+        "text  | KÖLN&loose=true | 2",
+        "text  | anne&loose=true |",
         "limit | 1             | 6 5 4 3 2 1",
         "partition | 2&key=u1&since=5000 | 5",
       })

@@ -125,6 +125,7 @@ class ResponseJsonTest {
                 List.of(
                     new ReplicaDescription(
                         1, "c1/broker-1/topics/liked-0", 3, 9, 1024, 24, 1000, 51)),
+                List.of(),
                 List.of())));
   }
 

@@ -65,6 +65,9 @@ class StartAndStopTest {
           RawHttp.exchange(server.port(), "GET /health/ready" + VERSION_AND_HOST + "\r\n").only();
       Response publish =
           RawHttp.exchange(server.port(), "POST /events" + VERSION_AND_HOST + "\r\n").only();
+      Response page =
+          RawHttp.exchange(server.port(), "GET /" + VERSION_AND_HOST + "Accept: text/html\r\n\r\n")
+              .only();
       Exchange browser =
           RawHttp.exchangeUntilClosed(
               server.port(),
@@ -77,6 +80,9 @@ class StartAndStopTest {
       assertThat(publish.header("Retry-After")).isEqualTo("1");
       assertThat(publish.body())
           .contains("\"code\":\"not_ready\"", "\"retriable\":true", "\"may_be_appended\":false");
+      assertThat(page.status()).isEqualTo(503);
+      assertThat(page.body()).isEqualTo("The server is starting.");
+      assertThat(page.header("Refresh")).isEqualTo("1");
       // A browser's EventSource stops permanently on an error status, but reconnects after a closed
       // connection.
       assertThat(browser.responses()).isEmpty();

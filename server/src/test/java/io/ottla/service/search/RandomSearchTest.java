@@ -72,6 +72,7 @@ class RandomSearchTest {
       return new EventFilter(
           Optional.ofNullable(key).map(RandomSearchTest::bytes),
           Optional.ofNullable(text).map(RandomSearchTest::bytes),
+          /* isLoose= */ false,
           Optional.ofNullable(header),
           sinceMs == null ? OptionalLong.empty() : OptionalLong.of(sinceMs),
           untilMs == null ? OptionalLong.empty() : OptionalLong.of(untilMs));

@@ -207,6 +207,7 @@ class TopicSearchTest {
     return new EventFilter(
         Optional.empty(),
         Optional.of(StandardCharsets.UTF_8.encode(text)),
+        /* isLoose= */ false,
         Optional.empty(),
         OptionalLong.empty(),
         OptionalLong.empty());

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -118,6 +119,21 @@ class LogTimestampsTest {
 
       assertThat(log.timestamps().histogram(List.of(1_000L, 1_005L, 1_010L), 100))
           .containsExactly(5L, 4L);
+    }
+  }
+
+  @Test
+  void histogramCountsUnevenTimestampsWithinABatch() throws IOException {
+    long hourMs = 3_600_000;
+    try (PartitionLog log = createLog()) {
+      RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+      for (long hour : List.of(0, 1, 4, 4, 4, 5, 5, 5, 5, 5)) {
+        builder.append(hour * hourMs, null, null, List.of());
+      }
+      log.append(builder.build(), 1, 6 * hourMs);
+      List<Long> hours = Stream.of(1, 2, 3, 4, 5, 6).map(hour -> hour * hourMs).toList();
+
+      assertThat(log.timestamps().histogram(hours, 100)).containsExactly(1L, 0L, 0L, 3L, 5L);
     }
   }
 }

@@ -7,6 +7,8 @@ import static java.util.stream.Collectors.toList;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
+import io.ottla.http.handler.event.IdempotencyKey;
+import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -44,7 +46,9 @@ public final class ScheduleRoutes {
         Route.listing("/schedule/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/schedule/{name}", this::alter).requires(PRODUCE),
         Route.of("DELETE", "/schedule/{name}", this::delete).requires(PRODUCE),
-        Route.of("POST", "/schedule/{name}/run", this::run).requires(PRODUCE));
+        Route.of("POST", "/schedule/{name}/run", this::run)
+            .deduplicatesBy(Deduplication.IDEMPOTENCY_KEY)
+            .requires(PRODUCE));
   }
 
   record ScheduleJson(
@@ -144,8 +148,10 @@ public final class ScheduleRoutes {
   }
 
   private Reply run(Request request) {
+    Optional<String> id = Optional.ofNullable(IdempotencyKey.of(request.headers()).key());
     return Reply.json(
-        200, EventJson.of(schedules(request).run(clusterOf(request), request.pathParameter(0))));
+        200,
+        EventJson.of(schedules(request).run(clusterOf(request), request.pathParameter(0), id)));
   }
 
   /** Describes a changed schedule. Any error says that the change was saved. */

@@ -2120,6 +2120,11 @@ paths:
           in: query
           description: Matches events whose value contains this text, as UTF-8 or with JSON escape sequences for its special characters
           schema: {type: string, maxLength: 1024, description: 'At most 1,024 bytes in UTF-8'}
+        - name: loose
+          in: query
+          x-stability: experimental
+          description: Whether `text` disregards case and ASCII white space
+          schema: {type: boolean, default: false}
         - name: header
           in: query
           description: Matches events that have this header. Use `name:value` to match its value too.
@@ -4402,6 +4407,11 @@ paths:
       x-stability: experimental
       summary: Publish a schedule's event now
       description: Each request publishes one event, also while the schedule is paused. The schedule's times are not affected.
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          description: The `id` of the event, in ASCII. A retry with the same key publishes nothing.
+          schema: {type: string}
       responses:
         '200':
           description: The event is committed
@@ -7880,6 +7890,20 @@ components:
           description: The open transaction that holds back the last stable offset. Its id is omitted unless a grant of the caller reaches it.
           type: object
           properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
+        replica_states:
+          x-stability: experimental
+          description: Returned only by `GET /topic/{name}` and `GET /cluster/{name}`
+          type: array
+          items:
+            type: object
+            required: [broker, state, lag]
+            properties:
+              broker: {type: integer}
+              state:
+                description: A follower is `in_sync` if it has every event, or has caught up and lacks only those that are being replicated
+                type: string
+                x-extensible-enum: [leader, in_sync, behind, no_leader, offline]
+              lag: {description: 'The number of offsets that it lacks; `null` if it is offline or has no leader', type: [integer, 'null'], format: int64}
         replica_details:
           x-stability: experimental
           description: Returned only by `GET /topic/{name}`
