@@ -44,6 +44,7 @@ function Audit() {
   const live = useLive((signal) => getAll('/audit', 'entries', {}, signal), []);
   const columns = [
     { name: 'time', value: (entry) => entry.time, show: (entry) => h('time', null, time(entry.time)) },
+    { name: 'outcome', value: (entry) => (entry.error ? `${entry.outcome}: ${entry.error}` : entry.outcome) },
     { name: 'caller', title: 'principal', value: (entry) => entry.caller },
     { name: 'operation', value: (entry) => (entry.operation === 'request' ? `${entry.method} ${entry.path}` : entry.operation) },
     { name: 'resource', value: (entry) => entry.resource },
@@ -56,7 +57,6 @@ function Audit() {
           .map(([name, value]) => `${name}=${value}`)
           .join(' '),
     },
-    { name: 'outcome', value: (entry) => (entry.error ? `${entry.outcome}: ${entry.error}` : entry.outcome) },
     { name: 'credential', isMinor: true, value: (entry) => entry.credential },
   ];
   return h(AdminOnly, { live }, ({ entries }) =>

@@ -10,6 +10,9 @@ let token = '';
 let unauthorizedListener = () => {};
 let prepareToken = async () => {};
 
+/** Advice in an error message that only a user of the HTTP API or of the CLI can follow. */
+const OTHER_INTERFACES = /; [^;]*(\b(GET|POST|PUT|PATCH|DELETE) \/|force=true|--force|--set)[^;]*/g;
+
 /** An error response (RFC 9457 problem details) or a network failure. */
 export class Problem extends Error {
   /**
@@ -17,7 +20,7 @@ export class Problem extends Error {
    * @param {!ProblemDocument} document
    */
   constructor(status, document) {
-    super(document.detail || `The server returned status ${status}.`);
+    super(document.detail?.replace(OTHER_INTERFACES, '') || `The server returned status ${status}.`);
     this.status = status;
     this.code = document.code || '';
     this.document = document;
@@ -102,7 +105,8 @@ export async function send(method, path, options = {}) {
     if (e.name === 'AbortError') {
       throw e;
     }
-    throw new Problem(0, { code: 'no_response', detail: 'The server is not responding.' });
+    const outcome = method === 'GET' ? '' : ' It may have received the request.';
+    throw new Problem(0, { code: 'no_response', detail: `The server is not responding.${outcome}` });
   }
   if (!response.ok) {
     const problem = new Problem(response.status, /** @type {!ProblemDocument} */ (await response.json().catch(() => ({}))));
@@ -139,7 +143,7 @@ export async function get(path, query, signal) {
 export async function getAll(path, field, query, signal) {
   const getPage = (cursor) => get(path, { ...query, limit: MAX_LIMIT, cursor }, signal);
   const list = await getPage(null);
-  for (let cursor = list.next_cursor; cursor; ) {
+  for (let cursor = list.next_cursor; cursor;) {
     const page = await getPage(cursor);
     list[field].push(...page[field]);
     cursor = page.next_cursor;
@@ -169,9 +173,24 @@ export async function getEvents(path, query, signal) {
  * @return {!Promise<?>}
  */
 export async function sendJson(method, path, json) {
-  const response = await send(method, path, { json });
+  return jsonOf(await send(method, path, { json }));
+}
+
+/** Sends a DELETE request, whose parameters are in its query. Returns the parsed response, or null if it is empty. */
+export async function sendDelete(path, query) {
+  return jsonOf(await send('DELETE', path, { query }));
+}
+
+async function jsonOf(response) {
   const text = await response.text();
   return text ? JSON.parse(text) : null;
+}
+
+/** Returns a new `Idempotency-Key` header. The server stores the events of all requests with one key only once. */
+export function newIdempotencyKey() {
+  // crypto.randomUUID() exists only with HTTPS or on localhost.
+  const words = [...crypto.getRandomValues(new Uint32Array(3))];
+  return { 'Idempotency-Key': `console-${words.map((word) => word.toString(16).padStart(8, '0')).join('')}` };
 }
 
 /** Builds a path from segments, URL-encoding each. */

@@ -6,6 +6,7 @@ import { Backups } from './backups.js';
 import { Consumers, Producers } from './clients.js';
 import { Cluster, Clusters } from './cluster.js';
 import { Disks } from './disks.js';
+import { keepFocus } from './focus.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { IncomingWebhook } from './incoming-webhooks.js';
@@ -171,6 +172,7 @@ function SignIn({ error, onSignIn }) {
   const [token, setToken] = useState('');
   const [redirect, redirectState] = useAction(signInWithProvider);
   const handleSignIn = () => signInWithToken(token.trim()).then(onSignIn);
+  const [invalid] = /[^!-~]/u.exec(token.trim()) ?? []; // a header cannot carry it
   return h(
     View,
     { title: 'Sign in' },
@@ -183,13 +185,14 @@ function SignIn({ error, onSignIn }) {
       ),
     h(
       Form,
-      { submitLabel: 'Sign in', run: handleSignIn, state: { isRunning: false, problem: null } },
+      { submitLabel: 'Sign in', run: handleSignIn, isDisabled: Boolean(invalid), state: { isRunning: false, problem: null } },
       h(Field, {
         label: 'Token',
         type: 'password',
         required: true,
         autocomplete: 'current-password',
         hint: 'An administrator can create one with ottla token create. It is not stored after you leave this page.',
+        error: invalid && `A token cannot contain the character “${invalid}”. Paste it without quotes or spaces.`,
         value: token,
         onInput: setToken,
       }),
@@ -197,4 +200,6 @@ function SignIn({ error, onSignIn }) {
   );
 }
 
-render(h(App), document.getElementById('app'));
+const root = document.getElementById('app');
+keepFocus(root);
+render(h(App), root);

@@ -4,11 +4,12 @@ import { get, pathOf } from './api.js';
 import { useCommands } from './commands.js';
 import { eventRef, fetchEvent, isTombstone, jobRef, Value } from './event.js';
 import { number, time, timeToSecond } from './format.js';
-import { JobLink, jobName } from './job.js';
+import { fetchJobs, JobLink, jobName } from './job.js';
 import { NO_POLLING, useLive } from './live.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { canManageQueue } from './permissions.js';
 import { h, useState } from './preact.js';
+import { whilePaused } from './queue-limits.js';
 import { resend, resendRangeCommand } from './resend.js';
 import { updateQuery, useRoute } from './route.js';
 import { Badge, Dialog, Loaded, PropertyList } from './ui.js';
@@ -23,11 +24,16 @@ function resendButton(commands, webhook, attempt) {
   const { topic, partition, offset } = attempt;
   const perform = async () => {
     const { count } = await resend(webhook, { topic, partition, offset });
-    return count > 0 ? `${jobName(attempt)} will be sent again.` : `${jobName(attempt)} is already waiting to be sent.`;
+    if (count > 0) {
+      return `${jobName(attempt)} will be sent again.${whilePaused(webhook)}`;
+    }
+    const [{ due_at: dueAt }] = (await fetchJobs(webhook, { topic, partition, offset })).events;
+    const when = dueAt ? ` Its next attempt is at ${timeToSecond(dueAt)}. To send it sooner, choose Run now under Retrying.` : '';
+    return `${jobName(attempt)} is already waiting to be sent.${when}${whilePaused(webhook)}`;
   };
   const command = {
     title: `Resend ${jobName(attempt)}`,
-    text: 'The endpoint will receive this event again, with the same webhook-id.',
+    text: 'The endpoint will receive this event again, with the same webhook-id. An event that waits for a retry keeps its due time.',
     submitLabel: 'Resend the event',
     perform,
   };

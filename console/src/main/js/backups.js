@@ -2,12 +2,13 @@
 
 import { get, pathOf, Problem, sendJson } from './api.js';
 import { AS_LIST, useCommands } from './commands.js';
-import { age, bytes, capitalize, msSince, number, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
+import { age, bytes, capitalize, msSince, number, pluralize, timeToSecond } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { Problems } from './problems.js';
 import { Rows } from './table.js';
+import { AS_TIME } from './times.js';
 import { Badge, HealthStatus, Loaded, Notice, RelativeTime, Section, Stats, View } from './ui.js';
 
 /** Each listing makes requests to the bucket. */
@@ -37,6 +38,18 @@ const EMPTY_BY_CODE = {
   forbidden: 'Operator access is required.',
 };
 
+const COMMITS_FIELD = {
+  name: 'commits',
+  label: 'Committed offsets',
+  parse: Boolean,
+  input: {
+    options: [
+      { value: '', label: 'Leave them out' },
+      { value: 'true', label: 'Restore them for the new name' },
+    ],
+  },
+};
+
 /** Lists the backups, those of this deployment's clusters first. */
 export function Backups() {
   const live = useLive((signal) => get('/backup', {}, signal), [], LISTING_INTERVAL_MS);
@@ -62,7 +75,7 @@ function Listing({ listing, commands }) {
     backups.length === 0 && !listing.error && h('p', { class: 'empty' }, 'The bucket has no backups yet.'),
     backups.map((backup) => {
       const deletedTopics = isLocal(backup) ? allDeleted.filter((topic) => topic.cluster === backup.name) : [];
-      return h(Backup, { key: backup.id, backup, deletedTopics, commands });
+      return h(Backup, { key: backup.id, backup, deletedTopics, isListed: !listing.error, commands });
     }),
   ];
 }
@@ -96,9 +109,9 @@ function RestoreStatus() {
   );
 }
 
-/** @param {{backup: !BackupEntry, deletedTopics: !Array<!DeletedTopic>, commands: ?}} properties */
-function Backup({ backup, deletedTopics, commands }) {
-  const [tone, description] = healthOf(backup);
+/** @param {{backup: !BackupEntry, deletedTopics: !Array<!DeletedTopic>, isListed: boolean, commands: ?}} properties */
+function Backup({ backup, deletedTopics, isListed, commands }) {
+  const [tone, description] = healthOf(backup, isListed);
   const hasPoints = backup.oldest_restore_point !== null;
   const actions = isLocal(backup) &&
     canOperate() && [
@@ -135,8 +148,8 @@ function Backup({ backup, deletedTopics, commands }) {
   );
 }
 
-function healthOf(backup) {
-  if (backup.state === 'active' && (backup.error || backup.damage?.length > 0)) {
+function healthOf(backup, isListed) {
+  if (backup.state === 'active' && (!isListed || backup.error || backup.damage?.length > 0)) {
     return ['error', 'The backup needs attention.'];
   }
   return STATES[backup.state] ?? ['warning', `The backup is ${backup.state}.`];
@@ -208,10 +221,20 @@ function DeletedTopics({ backup, deletedTopics, commands }) {
   const restoreButton = (topic) => commands.button('Restore', undoCommand(backup, topic), { 'aria-label': `Restore ${topic.name}` });
   const columns = [
     { name: 'deleted topic', value: (topic) => topic.name },
-    { name: 'deleted', show: (topic) => h(RelativeTime, { at: topic.deleted_at }) },
+    {
+      name: 'deleted',
+      show: (topic) => [timeToSecond(topic.deleted_at), ' ', h('small', null, h(RelativeTime, { at: topic.deleted_at }))],
+    },
+    { name: 'id', show: (topic) => h('code', null, topic.topic_id.slice(0, 8)) },
     { name: 'actions', isActions: true, show: (topic) => canOperate() && restoreButton(topic) },
   ];
-  return h(Rows, { label: `Deleted topics of ${backup.name}`, columns, rows: deletedTopics, keyOf: (topic) => topic.topic_id, isShort: true });
+  return h(Rows, {
+    label: `Deleted topics of ${backup.name}`,
+    columns,
+    rows: deletedTopics,
+    keyOf: (topic) => topic.topic_id,
+    isShort: true,
+  });
 }
 
 /**
@@ -224,10 +247,10 @@ function undoCommand(backup, topic) {
     return { perform };
   }
   return {
-    title: `Restore the deleted topic ${topic.name}`,
+    title: `Restore the deleted topic ${topic.name} of ${backup.name}`,
     text: 'Another topic has its name now. The queues and webhooks that lost jobs with it will also consume the new name.',
     submitLabel: 'Restore',
-    fields: [{ name: 'as', label: 'New name', input: { required: true } }],
+    fields: [{ name: 'as', label: 'New name', input: { required: true } }, COMMITS_FIELD],
     perform,
   };
 }
@@ -248,17 +271,9 @@ function restoreCommand(backup) {
     submitLabel: 'Restore',
     fields: [
       { name: 'topics', label: 'Topic', ...AS_LIST, input: { required: true } },
-      {
-        name: 'at',
-        label: 'Time',
-        parse: (text) => new Date(parseTime(text)).toISOString(),
-        input: {
-          type: 'datetime-local',
-          step: 1,
-          hint: `${timeZoneHint()} If it is empty, the last restore point with the topic is used.`,
-        },
-      },
+      { name: 'at', label: 'Time', ...AS_TIME, input: { hint: 'If it is empty, the last restore point with the topic is used.' } },
       { name: 'as', label: 'New name', input: { hint: 'Required if the topic exists.' } },
+      { ...COMMITS_FIELD, isShown: (texts) => texts.as !== '' },
     ],
     perform: (options) => restore(backup, options),
   };
@@ -302,6 +317,7 @@ async function restore(backup, options) {
     `Restored ${restored.topics.join(', ')} as of ${timeToSecond(restored.time)}` +
     (restored.groups > 0 ? `, with the offsets of ${pluralize(restored.groups, 'group')}.` : '.') +
     ` ${describeLoss(restored)}` +
+    (restored.plan?.consequences ?? []).map(({ message }) => ` ${message}`).join('') +
     sentence(restored.restored_queues, 'These queues and webhooks have their progress back') +
     sentence(restored.continued_queues, 'These are newer than the restore point, and skip its events unless they are not due yet') +
     sentence(restored.missing_queues, 'These were deleted, and are not recreated')

@@ -1,23 +1,31 @@
 /** The cluster view: brokers, partition leadership and traffic. */
 
 import { get, getAll, pathOf, sendJson } from './api.js';
+import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { DeleteSection } from './delete.js';
-import { number, retention } from './format.js';
+import { retention } from './format.js';
 import { Limits } from './limits.js';
-import { NO_POLLING, useAction, useLive } from './live.js';
+import { useLive, useReloadOn } from './live.js';
 import { canOperate } from './permissions.js';
-import { h, useState } from './preact.js';
+import { h } from './preact.js';
 import { Problems } from './problems.js';
 import { QuarantinedDirectories } from './quarantine.js';
+import { PartitionsByState, replicasOn, summaryOf } from './replicas.js';
 import { link, navigate } from './route.js';
 import { Traffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Loaded, PropertyList, Section, View } from './ui.js';
+import { Badge, Loaded, PropertyList, Section, View } from './ui.js';
 
 /** Above this topic count, the broker cards omit their topic lists, which would be too long to read. */
 const MAX_TOPICS = 200;
 
-/** The maximum number of partitions shown per topic, broker and role. */
-const MAX_PARTITIONS = 50;
+/** A broker catches up within seconds, which a slower poll would miss. */
+const POLL_INTERVAL_MS = 1000;
+
+const STOP_MODES = [
+  { value: 'clean', label: 'Cleanly: hand over leadership first' },
+  { value: 'crash', label: 'Crash, as when a machine fails' },
+];
 
 /** The only cluster, or a list to choose from. */
 export function Clusters() {
@@ -62,9 +70,21 @@ function ClusterCard({ cluster }) {
   );
 }
 
-/** A cluster as a tree: its brokers, their topics, and the partitions with their leaders and followers. */
+async function hasManyTopics(cluster, signal) {
+  // The brokers must also be shown while the topics cannot be listed.
+  const page = await get('/topic', { cluster, view: 'summary', limit: MAX_TOPICS }, signal).catch(() => null);
+  return Boolean(page?.next_cursor);
+}
+
+/** A cluster as a tree: its brokers, their topics, and the state of each replica. */
 export function Cluster({ name }) {
-  const live = useLive((signal) => get(pathOf('cluster', name), { view: 'summary' }, signal), [name], 2000);
+  const isLarge = useLive((signal) => hasManyTopics(name, signal), [name], 30_000).value;
+  const live = useLive(
+    async (signal) => get(pathOf('cluster', name), { view: (isLarge ?? (await hasManyTopics(name, signal))) ? 'summary' : '' }, signal),
+    [name],
+    POLL_INTERVAL_MS,
+  );
+  useReloadOn(live, Boolean(isLarge));
   return h(
     View,
     {
@@ -77,15 +97,19 @@ export function Cluster({ name }) {
         h('a', { href: link(['disks']) }, 'Disks'),
       ],
     },
-    h(Problems, { cluster: name, version: live.value?.brokers.map((broker) => broker.state).join(), healthyText: 'All topics are available.' }),
+    h(Problems, {
+      cluster: name,
+      version: live.value?.brokers.map((broker) => broker.state).join(),
+      healthyText: 'All topics are available.',
+    }),
     h(Loaded, { live }, (cluster) => [
       h(Durability, { cluster }),
-      h(Brokers, { cluster, reload: live.reload }),
+      h(Brokers, { cluster, isStale: Boolean(live.problem), reload: live.reload }),
       h(Traffic, { query: { cluster: name } }),
       canOperate() && h(Limits, { cluster: name }),
       h(QuarantinedDirectories, { directories: cluster.quarantined }),
+      canOperate() && h(DeleteCluster, { name }),
     ]),
-    canOperate() && h(DeleteCluster, { name }),
   );
 }
 
@@ -95,71 +119,44 @@ export function Durability({ cluster }) {
 }
 
 /** All brokers side by side, each with the same topics in the same order. */
-function Brokers({ cluster, reload }) {
-  const { name, brokers } = cluster;
-  const count = useLive(
-    async (signal) => {
-      const { topics } = await getAll('/topic', 'topics', { cluster: name, view: 'summary' }, signal);
-      return topics.filter((topic) => !topic.internal).length;
-    },
-    [name],
-    30_000,
-  ).value;
-  const isSmall = count !== null && count <= MAX_TOPICS;
-  const live = useLive(
-    async (signal) => (isSmall ? (await get(pathOf('cluster', name), {}, signal)).topics : []),
-    [name, isSmall],
-    isSmall ? 2000 : NO_POLLING,
-  );
-  const topics = (live.value ?? []).filter((topic) => topic.name !== '__consumer_offsets');
+function Brokers({ cluster, isStale, reload }) {
+  const commands = useCommands(reload);
+  const { name, brokers, topics } = cluster;
+  const shown = (topics ?? []).filter((topic) => topic.name !== '__consumer_offsets');
+  const hint = shown.length === 0 ? 'No topics yet.' : 'Each broker has a replica of the numbered partitions, and leads some of them.';
   return h(
     Section,
     { title: 'Brokers' },
-    h(ErrorNotice, { problem: live.problem }),
-    h(
-      'p',
-      { class: 'hint' },
-      count > MAX_TOPICS
-        ? `This cluster has ${number(count)} topics. See the Partitions tab of a topic for its leaders.`
-        : count === 0
-          ? 'No topics yet.'
-          : 'Each broker leads some partitions of a topic, and follows the leaders of the others.',
-    ),
+    commands.output,
+    h('p', { class: 'hint' }, topics ? hint : `The replicas of more than ${MAX_TOPICS} topics are only under each topic’s Partitions.`),
     h(
       'div',
       { class: 'cards' },
-      brokers.map((broker) => h(Broker, { key: broker.id, cluster: name, broker, topics, reload })),
+      brokers.map((broker) => h(Broker, { key: broker.id, cluster: name, broker, topics: shown, isStale, commands })),
     ),
   );
 }
 
-function Broker({ cluster, broker, topics, reload }) {
-  const [isStopping, setStopping] = useState(false);
+function Broker({ cluster, broker, topics, isStale, commands }) {
   const path = pathOf('cluster', cluster, 'brokers', broker.id);
-  const [start, starting] = useAction(async () => {
-    await sendJson('POST', `${path}/start`, {});
-    reload();
-  });
+  const hosted = topics.map((topic) => ({ name: topic.name, replicas: replicasOn(broker.id, topic) }));
   const isRunning = broker.state === 'running';
+  const summary = !isStale && summaryOf(hosted.flatMap(({ replicas }) => replicas));
+  const badge = isStale ? { tone: 'idle', text: 'unknown' } : { tone: broker.state, text: broker.state };
+  const topicItem = ({ name, replicas }) =>
+    replicas.length > 0 &&
+    h('li', { key: name }, h('a', { href: link(['topic', cluster, name, 'partitions']) }, name), h(PartitionsByState, { replicas }));
   return h(
     'article',
     { class: 'card', 'aria-label': `Broker ${broker.id}` },
     h(
       'header',
       { class: 'title' },
-      h('h3', null, `Broker ${broker.id} `, h(Badge, { tone: broker.state, text: broker.state })),
+      h('h3', null, `Broker ${broker.id} `, h(Badge, badge)),
       canOperate() &&
         (isRunning
-          ? h(
-              'button',
-              { type: 'button', class: 'plain', 'aria-label': `Stop broker ${broker.id}`, onClick: () => setStopping(true) },
-              'Stop…',
-            )
-          : h(
-              'button',
-              { type: 'button', disabled: starting.isRunning, onClick: start },
-              starting.isRunning ? 'Starting…' : `Start broker ${broker.id}`,
-            )),
+          ? commands.button('Stop…', stopCommand(path, broker.id), { class: 'plain', 'aria-label': `Stop broker ${broker.id}` })
+          : commands.button(`Start broker ${broker.id}`, { perform: () => sendJson('POST', `${path}/start`, {}).then(() => '') })),
     ),
     h(
       'p',
@@ -167,91 +164,33 @@ function Broker({ cluster, broker, topics, reload }) {
       h('code', { class: 'muted' }, `${broker.host}:${broker.port}`, h('br'), broker.directory),
       broker.reason && ` ${broker.reason}`,
     ),
-    h(ErrorNotice, { problem: starting.problem }),
-    h(
-      'ul',
-      { class: 'plain' },
-      topics.map((topic) => h(BrokerTopic, { key: topic.name, cluster, broker: broker.id, topic })),
+    h('p', { class: 'sync', role: 'status' }, summary && h(Badge, summary)),
+    h('ul', { class: 'plain hosted' }, hosted.map(topicItem)),
+  );
+}
+
+function stopCommand(path, id) {
+  const values = { mode: 'clean' };
+  return {
+    title: `Stop broker ${id}`,
+    submitLabel: 'Stop',
+    isPlannedAtOnce: true,
+    fields: [{ name: 'mode', label: 'How', input: { options: STOP_MODES, hint: 'No committed event is lost either way.' } }],
+    values,
+    ...planned(
+      (fields) => sendJson('POST', `${path}/stop`, { ...values, ...fields }),
+      () => '',
     ),
-    isStopping && h(StopBroker, { path, id: broker.id, reload, onClose: () => setStopping(false) }),
-  );
-}
-
-function BrokerTopic({ cluster, broker, topic }) {
-  const hosted = topic.partition_details.filter((partition) => partition.replicas.includes(broker));
-  return (
-    hosted.length > 0 &&
-    h(
-      'li',
-      null,
-      h('a', { href: link(['topic', cluster, topic.name, 'partitions']) }, topic.name),
-      h(
-        'span',
-        { class: 'roles' },
-        h(Role, { role: 'leads', partitions: hosted.filter((partition) => partition.leader === broker) }),
-        h(Role, { role: 'follows', partitions: hosted.filter((partition) => partition.leader !== broker) }),
-      ),
-    )
-  );
-}
-
-/** The partitions of one topic that a broker leads, or that it follows. */
-function Role({ role, partitions }) {
-  return (
-    partitions.length > 0 &&
-    h(
-      'span',
-      null,
-      h('small', { class: 'muted' }, `${role} `),
-      partitions
-        .slice(0, MAX_PARTITIONS)
-        .map(({ partition }) => h('span', { key: partition, class: `broker ${role}`, title: `${role} partition ${partition}` }, partition)),
-      partitions.length > MAX_PARTITIONS && ` and ${number(partitions.length - MAX_PARTITIONS)} more`,
-    )
-  );
-}
-
-function StopBroker({ path, id, reload, onClose }) {
-  const stop = (mode) => async () => {
-    await sendJson('POST', `${path}/stop`, { mode });
-    reload();
-    onClose();
   };
-  const [stopCleanly, clean] = useAction(stop('clean'));
-  const [crash, crashed] = useAction(stop('crash'));
-  const isBusy = clean.isRunning || crashed.isRunning;
-  return h(
-    Dialog,
-    { title: `Stop broker ${id}`, onClose },
-    h(
-      'p',
-      null,
-      'A clean stop transfers partition leadership first. A crash simulates a machine failure. Other brokers take over either way, and no committed event is lost.',
-    ),
-    h(ErrorNotice, { problem: clean.problem ?? crashed.problem }),
-    h(
-      'div',
-      { class: 'actions' },
-      h('button', { type: 'button', class: 'main', disabled: isBusy, onClick: stopCleanly }, 'Stop'),
-      h('button', { type: 'button', class: 'danger', disabled: isBusy, onClick: crash }, 'Crash'),
-    ),
-  );
 }
 
 function DeleteCluster({ name }) {
-  return h(
-    DeleteSection,
-    {
-      noun: 'cluster',
-      name,
-      path: pathOf('cluster', name),
-      summary: 'Deleting a cluster deletes all its topics and groups.',
-      onDeleted: () => navigate([]),
-    },
-    h(
-      'p',
-      null,
-      'All topics of the cluster, their events, and the offsets of all consumer groups are deleted on all brokers. They can only be restored from a backup.',
-    ),
-  );
+  return h(DeleteSection, {
+    noun: 'cluster',
+    name,
+    path: pathOf('cluster', name),
+    summary: 'Deleting a cluster deletes all its topics and groups, on all brokers.',
+    canForce: true,
+    onDeleted: () => navigate([]),
+  });
 }

@@ -1,18 +1,19 @@
 /** Runs the user's commands: asks for confirmation or input, and reports the result. */
 
+import { Confirmation, useConfirmation } from './confirmation.js';
 import { capitalize } from './format.js';
 import { useAction } from './live.js';
 import { h, useEffect, useRef, useState } from './preact.js';
-import { Dialog, ErrorNotice, Field, Form, Notice } from './ui.js';
+import { Dialog, ErrorNotice, Field, Notice } from './ui.js';
 
 /**
  * An input of a command. `name` is that of the API's field, so that the server's error appears next to it. `format` converts the API's value
- * to text, and `parse` converts it back. `input` has further properties for `Field`. Advanced inputs are collapsed at first. `isShown`
- * receives the texts of all inputs by name.
+ * to text, and `parse` converts it back. `input` has further properties for its `component`, by default `Field`. Advanced inputs
+ * are collapsed at first. `isShown` receives the texts of all inputs by name.
  *
  * @typedef {{name: string, label: string, format: ((function(?): string)|undefined), parse: ((function(string): ?)|undefined),
  *   input: (!Object|undefined), isAdvanced: (boolean|undefined), isHalfWidth: (boolean|undefined),
- *   isShown: ((function(!Object): boolean)|undefined)}}
+ *   isShown: ((function(!Object): boolean)|undefined), component: ?}}
  */
 let CommandField;
 
@@ -20,25 +21,30 @@ let CommandField;
  * A command. If it has a `title`, a dialog first shows its `text` and `fields`, which are filled from `values`. `perform` receives only the
  * fields that the user changed, and may return a message for the user.
  *
- * @typedef {{perform: function(!Object): !Promise<(string|undefined)>, title: (string|undefined), text: ?, submitLabel: (string|undefined),
- *   kind: (string|undefined), fields: (!Array<!CommandField>|undefined), values: (!Object|undefined)}}
+ * With a `plan`, the dialog is a `Confirmation`, which explains the remaining properties, and `perform` also receives the fields that
+ * confirm that plan. A command with `routineKinds` opens its dialog only for a consequence of another kind.
+ *
+ * @typedef {{perform: function(!Object, !Object): !Promise<(string|undefined)>, plan: ((function(!Object): !Promise<!Plan>)|undefined),
+ *   title: (string|undefined), text: ?, fields: (!Array<!CommandField>|undefined), values: (!Object|undefined),
+ *   routineKinds: (!Array<string>|undefined), isPlannedAtOnce: (boolean|undefined), submitLabel: (string|undefined),
+ *   confirmLabel: (string|undefined), kind: (string|undefined), name: (string|undefined), canForce: (boolean|undefined)}}
  */
 let Command;
 
 /**
  * Returns `button`, which creates a button for a command, and `output`, the dialog and result that the caller must render. An open dialog
  * does not depend on its button, which may disappear when a list is refreshed. Instead of a command, `button` accepts an asynchronous
- * function that returns one, for a dialog that needs current data.
+ * function that returns one, for a dialog that needs current data. `start` and `progress` are the `run` and `state` of a `Form`.
  *
  * @param {function(): void=} onChange called after each command, even a failed one, which may have had a partial effect
- * @return {{button: function(string, ?, !Object=): !Object, output: !Array<?>}}
+ * @return {{button: function(string, ?, !Object=): !Object, start: function(?): void, progress: !Object, output: !Array<?>}}
  */
 export function useCommands(onChange = () => {}) {
   const [pending, setPending] = useState(null);
   const [message, setMessage] = useState('');
-  const perform = async (command, changes) => {
+  const perform = async (command, changes, guard) => {
     try {
-      setMessage(await command.perform(changes));
+      setMessage(await command.perform(changes, guard));
       setPending((current) => (current === command ? null : current));
     } finally {
       onChange();
@@ -47,7 +53,11 @@ export function useCommands(onChange = () => {}) {
   const [start, state] = useAction(async (source) => {
     setMessage('');
     const command = typeof source === 'function' ? await source() : source;
-    return command.title ? setPending(command) : perform(command, {});
+    const plan = command.routineKinds && (await command.plan({}));
+    if (plan?.consequences.every(({ kind }) => command.routineKinds.includes(kind))) {
+      return perform(command, {}, { confirm: plan.confirmation });
+    }
+    return command.title ? setPending(command) : perform(command, {}, {});
   });
   // A disabled button would lose the focus.
   const button = (label, command, properties = {}) =>
@@ -66,36 +76,50 @@ export function useCommands(onChange = () => {}) {
       ),
     pending && h(CommandDialog, { command: pending, perform, onClose: () => setPending(null) }),
   ];
-  return { button, output };
+  return { button, start, progress: { isRunning: state.isRunning, problem: null }, output };
 }
 
 function initialText({ name, format = String }, values) {
   return values[name] === undefined || values[name] === null ? '' : format(values[name]);
 }
 
-/** @param {{command: !Command, perform: function(!Command, !Object): !Promise<?>, onClose: function(): void}} properties */
+/** Returns the server's error about a field in the terms of its input: with its label, and in its unit. */
+function errorOf({ name, label, format }, { message }) {
+  const inUnit =
+    format && name.endsWith('_ms') ? message.replace(/\b(\d+)(?: ms| milliseconds)?\b/g, (_, ms) => format(Number(ms))) : message;
+  return capitalize(inUnit.replaceAll(`"${name}"`, `“${label}”`));
+}
+
+/** @param {{command: !Command, perform: function(!Command, !Object, !Object): !Promise<?>, onClose: function(): void}} properties */
 function CommandDialog({ command, perform, onClose }) {
-  const { title, text, submitLabel, kind, fields = [], values = {} } = command;
+  const { title, text, plan, fields = [], values = {}, isPlannedAtOnce = fields.length === 0 } = command;
+  const { submitLabel, confirmLabel, kind, name, canForce } = command;
   const initial = Object.fromEntries(fields.map((field) => [field.name, initialText(field, values)]));
   const [texts, setTexts] = useState(initial);
   const shown = fields.filter((field) => field.isShown?.(texts) ?? true);
-  const [run, state] = useAction((force) => {
+  const changes = () => {
     const changed = shown.filter(({ name }) => texts[name] !== initial[name]);
-    const changes = Object.fromEntries(changed.map(({ name, parse = String }) => [name, parse(texts[name])]));
-    return perform(command, force ? { ...changes, force } : changes);
+    return Object.fromEntries(changed.map(({ name, parse = String }) => [name, parse(texts[name])]));
+  };
+  const confirmation = useConfirmation({
+    inputs: texts,
+    plan: plan && (() => plan(changes())),
+    perform: (guard) => perform(command, changes(), guard),
+    isPlannedAtOnce,
   });
+  const { state } = confirmation;
   const invalid = shown.find(({ name }) => name === state.problem?.document?.field);
   const container = useRef(null);
   useEffect(() => focusInput(container.current.querySelector('[aria-invalid="true"]')), [state.problem]);
 
-  const inputOf = ({ name, label, input, isHalfWidth }) =>
+  const inputOf = ({ name, label, input, isHalfWidth, component = Field }) =>
     h(
       'div',
       { key: name, class: isHalfWidth ? '' : 'full' },
-      h(Field, {
+      h(component, {
         label,
         value: texts[name],
-        error: name === invalid?.name && capitalize(state.problem.message),
+        error: name === invalid?.name && errorOf(invalid, state.problem),
         onInput: (value) => setTexts((last) => ({ ...last, [name]: value })),
         onInvalid: (event) => expandParent(event.target),
         ...input,
@@ -106,8 +130,15 @@ function CommandDialog({ command, perform, onClose }) {
     Dialog,
     { title, onClose },
     h(
-      Form,
-      { submitLabel, kind, run, state: invalid ? { ...state, problem: null } : state },
+      Confirmation,
+      {
+        confirmation: invalid ? { ...confirmation, state: { ...state, problem: null } } : confirmation,
+        submitLabel,
+        confirmLabel,
+        kind,
+        name,
+        canForce,
+      },
       text && h('p', null, text),
       h(
         'div',

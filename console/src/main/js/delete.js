@@ -1,41 +1,31 @@
 /** Deletes resources after confirmation. */
 
-import { send } from './api.js';
-import { useAction } from './live.js';
-import { h, useState } from './preact.js';
-import { Dialog, Field, Form, Section } from './ui.js';
+import { sendDelete } from './api.js';
+import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
+import { h } from './preact.js';
+import { Section } from './ui.js';
 
 /**
- * The delete button with its confirmation. It is placed at the end of a view, away from routine actions.
+ * Returns the command that deletes the resource at the API path `path`, after the user has typed its name.
  *
- * @param {{noun: string, name: string, path: string, cluster: (string|undefined), summary: string, onDeleted: function(): void,
- *   children: ?}} properties `summary` is shown next to the button; the others are passed to `DeleteDialog`
+ * @param {{noun: string, name: string, path: string, cluster: (string|undefined), summary: string, onDeleted: function(): ?,
+ *   hasPlan: (boolean|undefined), canForce: (boolean|undefined)}} deletion without a plan, `summary` alone describes the consequences
  */
-export function DeleteSection({ summary, children, ...deletion }) {
-  const [isOpen, setOpen] = useState(false);
-  const button = h('button', { type: 'button', class: 'danger', onClick: () => setOpen(true) }, `Delete this ${deletion.noun}`);
-  return [
-    h(Section, { title: 'Danger zone' }, h('div', { class: 'card title' }, h('span', { class: 'muted' }, summary), button)),
-    isOpen && h(DeleteDialog, { ...deletion, onClose: () => setOpen(false) }, children ?? h('p', null, summary)),
-  ];
+export function deleteCommand({ noun, name, path, cluster, summary, onDeleted, hasPlan = true, canForce }) {
+  const { plan, perform } = planned((fields) => sendDelete(path, { cluster, ...fields }), onDeleted);
+  const command = { title: `Delete ${noun} ${name}`, submitLabel: `Delete ${noun}`, kind: 'danger', name, canForce, perform };
+  return hasPlan ? { ...command, text: summary, plan } : { ...command, text: `In cluster ${cluster}. ${summary}` };
 }
 
-/** Deletes the resource at the API path `path` after the user has typed its name. `children` describes the consequences. */
-export function DeleteDialog({ noun, name, path, cluster, onDeleted, onClose, children }) {
-  const [typed, setTyped] = useState('');
-  const [run, state] = useAction(async (force) => {
-    await send('DELETE', path, { query: { cluster, force } });
-    onClose();
-    onDeleted();
-  });
+/** The button of a `deleteCommand`. It is placed at the end of a view, away from routine actions. */
+export function DeleteSection(deletion) {
+  const commands = useCommands();
+  const button = commands.button(`Delete this ${deletion.noun}`, deleteCommand(deletion), { class: 'danger' });
   return h(
-    Dialog,
-    { title: `Delete ${noun} ${name}`, onClose },
-    h(
-      Form,
-      { submitLabel: `Delete ${noun}`, kind: 'danger', run, state, isDisabled: typed !== name },
-      children,
-      h(Field, { label: `Type ${name} to confirm`, value: typed, onInput: setTyped }),
-    ),
+    Section,
+    { title: 'Danger zone' },
+    commands.output,
+    h('div', { class: 'card title' }, h('span', { class: 'muted' }, deletion.summary), button),
   );
 }

@@ -1,7 +1,8 @@
 /** What takes the space on the disks of all nodes, and the deletion of a topic's events. */
 
-import { get, pathOf, send } from './api.js';
+import { get, pathOf, sendDelete } from './api.js';
 import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { bytes, capitalize, pluralize } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
@@ -9,7 +10,7 @@ import { h } from './preact.js';
 import { Problems } from './problems.js';
 import { link } from './route.js';
 import { clusterColumn, Rows } from './table.js';
-import { Loaded, Notice, PropertyCard, Section, Stats, View } from './ui.js';
+import { IfPermitted, Loaded, Notice, PropertyCard, Section, Stats, View } from './ui.js';
 
 const SHARES = [
   { value: '0.1', label: 'The oldest tenth' },
@@ -19,52 +20,60 @@ const SHARES = [
 ];
 
 /**
- * Returns the command that deletes all events of a topic, or the oldest ones. If that would remove unfinished jobs, the server first
- * rejects it. The offsets are those at the time of this call, so that another attempt deletes no more than the first one.
+ * Returns the command that deletes all events of a topic, or the oldest ones. The offsets are those at the time of this call, so that
+ * another attempt deletes no more than the first one.
  */
 export async function deleteEventsCommand(cluster, name) {
   const topic = await get(pathOf('topic', name), { cluster });
-  const options = [{ value: '', label: 'All' }, ...SHARES];
+  const request = (fields) => sendDelete(pathOf('topic', name, 'events'), { cluster, ...fields });
+  const all = planned(
+    (fields) => request({ all: true, ...fields }),
+    () => `The events of ${name} were deleted.`,
+  );
+  const oldest = oldestEvents(topic, request);
   const hint = `In each partition. Deleting only the oldest frees only whole segments, of up to ${bytes(topic.segment_bytes)} each.`;
   return {
     title: `Delete events of ${name}`,
-    text: 'The events are deleted on all brokers, including those that consumers have not read. The topic and its settings remain.',
+    text: 'The events are deleted on all brokers. The topic and its settings remain.',
     submitLabel: 'Delete these events',
     kind: 'danger',
-    fields: [
-      { name: 'share', label: 'Which events', parse: Number, input: { options, hint } },
-      { name: 'name', label: `Type ${name} to confirm`, input: { required: true } },
-    ],
-    perform: async ({ share, name: typed, force }) => {
-      if (typed !== name) {
-        throw new Error(`Nothing was deleted. Type ${name} to confirm.`);
-      }
-      if (share !== undefined) {
-        return deleteOldest(cluster, topic, share, force);
-      }
-      await send('DELETE', pathOf('topic', name, 'events'), { query: { cluster, all: true, force } });
-      return `The events of ${name} were deleted.`;
-    },
+    name,
+    isPlannedAtOnce: true,
+    fields: [{ name: 'share', label: 'Which events', parse: Number, input: { options: [{ value: '', label: 'All' }, ...SHARES], hint } }],
+    plan: ({ share }) => (share ? oldest.plan(share) : all.plan({})),
+    perform: ({ share }, guard) => (share ? oldest.perform(share, guard.confirm) : all.perform({}, guard)),
   };
 }
 
-/** Deletes a share, between 0 and 1, of the offsets of each partition. Returns a message. */
-async function deleteOldest(cluster, topic, share, force) {
-  let total = 0;
-  for (const { partition, start_offset: start, end_offset: end } of topic.partition_details) {
-    const count = Math.floor((end - start) * share);
-    try {
-      if (count > 0) {
-        await send('DELETE', pathOf('topic', topic.name, 'events'), { query: { cluster, partition, before: start + count, force } });
-      }
-    } catch (problem) {
-      const progress = `Stopped at partition ${partition}, after deleting ${pluralize(total, 'event')}`;
-      problem.message = `${progress}. Later partitions were not checked. ${capitalize(problem.message)}`;
-      throw problem;
+/** Plans and deletes a share, between 0 and 1, of the offsets of each partition. Each needs a request, and a confirmation, of its own. */
+function oldestEvents(topic, request) {
+  const rangesOf = (share) =>
+    topic.partition_details
+      .map(({ partition, start_offset: start, end_offset: end }) => ({ partition, start, count: Math.floor((end - start) * share) }))
+      .filter(({ count }) => count > 0);
+  const send = ({ partition, start, count }, fields) => request({ partition, before: start + count, ...fields });
+  const plan = async (share) => {
+    const total = { cluster: topic.cluster, consequences: [], needs_force: false, confirmation: [] };
+    for (const range of rangesOf(share)) {
+      const part = (await send(range, { dry_run: true })).plan;
+      total.consequences.push(...part.consequences.map((each) => ({ ...each, message: `Partition ${range.partition}: ${each.message}` })));
+      total.needs_force ||= part.needs_force;
+      total.confirmation.push(part.confirmation);
     }
-    total += count;
-  }
-  return `Deleted ${pluralize(total, 'event')} of ${topic.name}.`;
+    return total;
+  };
+  const perform = async (share, confirmations) => {
+    let deleted = 0;
+    for (const [index, range] of rangesOf(share).entries()) {
+      await send(range, { confirm: confirmations[index] }).catch((problem) => {
+        const progress = `Stopped at partition ${range.partition}, after deleting ${pluralize(deleted, 'event')}.`;
+        throw new Error(`${progress} ${capitalize(problem.message)}`);
+      });
+      deleted += range.count;
+    }
+    return `Deleted ${pluralize(deleted, 'event')} of ${topic.name}.`;
+  };
+  return { plan, perform };
 }
 
 /** @param {!DiskUsage} disk */
@@ -87,16 +96,13 @@ export function DiskSummary() {
   const live = useLive((signal) => get('/disks', {}, signal), [], 10_000);
   const describe = (disk) =>
     `${bytes(usedByOttla(disk))} used, ${bytes(disk.free_bytes)} free. Ottla rejects new events when less than ${bytes(disk.reserve_bytes)} is free.`;
-  return (
-    live.problem?.status !== 403 &&
-    h(Loaded, { live }, ({ disks, unavailable_nodes: nodes }) =>
-      h(
-        Section,
-        { title: 'Disks', actions: h('a', { href: link(['disks']) }, 'What takes the space') },
-        h(UnavailableNodes, { nodes }),
-        h(PropertyCard, { items: namesOf(disks).map((name, index) => [h('code', null, name), describe(disks[index])]) }),
-      ),
-    )
+  return h(IfPermitted, { live }, ({ disks, unavailable_nodes: nodes }) =>
+    h(
+      Section,
+      { title: 'Disks', actions: h('a', { href: link(['disks']) }, 'What takes the space') },
+      h(UnavailableNodes, { nodes }),
+      h(PropertyCard, { items: namesOf(disks).map((name, index) => [h('code', null, name), describe(disks[index])]) }),
+    ),
   );
 }
 
@@ -139,11 +145,7 @@ function Disk({ name, disk, commands }) {
   return h(
     Section,
     { title: h('code', null, name) },
-    h(
-      'p',
-      null,
-      `${bytes(disk.free_bytes)} of ${bytes(disk.total_bytes)} is free. Publishing requires ${bytes(disk.reserve_bytes)}.`,
-    ),
+    h('p', null, `${bytes(disk.free_bytes)} of ${bytes(disk.total_bytes)} is free. Publishing requires ${bytes(disk.reserve_bytes)}.`),
     h(Stats, {
       stats: [
         ['Events and ids', bytes(disk.event_bytes)],

@@ -1,11 +1,13 @@
 /** Erases the events of a key, and shows the erasures of a topic. The key is sent only in a request's body. */
 
 import { getAll, pathOf, sendJson } from './api.js';
+import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { number } from './format.js';
-import { useAction, useLive } from './live.js';
-import { h, useState } from './preact.js';
+import { useLive } from './live.js';
+import { h } from './preact.js';
 import { Table } from './table.js';
-import { Badge, Dialog, Field, Form, Loaded, Notice, RelativeTime, Section } from './ui.js';
+import { Badge, Loaded, Notice, RelativeTime, Section } from './ui.js';
 
 const REASONS = {
   open_transaction: 'a transaction is open',
@@ -43,6 +45,9 @@ const COLUMNS = [
 
 /** @param {{erasure: !ErasureDocument}} properties */
 function StateBadge({ erasure }) {
+  if (erasure.state === 'completed' && erasure.erased_events === 0) {
+    return h(Badge, { tone: 'idle', text: 'Nothing found' });
+  }
   if (erasure.state !== 'running') {
     return h(Badge, erasure.state === 'completed' ? { tone: 'good', text: 'Completed' } : { tone: 'warning', text: 'Partial' });
   }
@@ -57,12 +62,13 @@ function waitsOf(erasures) {
 
 /** The erasures of a topic, with a button that starts one. */
 export function Erasures({ cluster, topic }) {
-  const [isOpen, setOpen] = useState(false);
   const live = useLive((signal) => getAll(pathOf('topic', topic, 'erasures'), 'erasures', { cluster }, signal), [cluster, topic], 2000);
+  const commands = useCommands(live.reload);
+  const erase = eraseCommand(cluster, topic, { key: '', encoding: 'Text' }, () => '');
   return [
     h(
       Section,
-      { title: 'Erasures by key', actions: h('button', { type: 'button', class: 'danger', onClick: () => setOpen(true) }, 'Erase a key') },
+      { title: 'Erasures by key', actions: commands.button('Erase a key', erase, { class: 'danger' }) },
       h(
         'p',
         { class: 'muted' },
@@ -81,41 +87,43 @@ export function Erasures({ cluster, topic }) {
         }),
       ]),
     ),
-    isOpen && h(EraseDialog, { cluster, topic, onStarted: live.reload, onClose: () => setOpen(false) }),
+    commands.output,
   ];
 }
 
 /**
- * Starts an erasure after the user has typed the topic's name.
+ * Returns the command that starts an erasure, after the user has seen its number of matches and typed the topic's name.
  *
- * @param {{cluster: string, topic: string, storedKey: (!StoredKey|undefined), onStarted: function(): void, onClose: function(): void}}
- *   properties `storedKey` prefills the form
+ * @param {string} cluster
+ * @param {string} topic
+ * @param {{key: string, encoding: string}} values the initial key, and `Text` or `Base64`
+ * @param {function(): ?} onStarted
  */
-export function EraseDialog({ cluster, topic, storedKey, onStarted, onClose }) {
-  const [key, setKey] = useState(storedKey?.key_base64 ?? storedKey?.key ?? '');
-  const [isBase64, setBase64] = useState(Boolean(storedKey?.key_base64));
-  const [typed, setTyped] = useState('');
-  const [run, state] = useAction(async (force) => {
-    await sendJson('POST', pathOf('topic', topic, 'erasures'), { cluster, [isBase64 ? 'keys_base64' : 'keys']: [key], force });
-    onClose();
-    onStarted();
-  });
-  return h(
-    Dialog,
-    { title: `Erase a key from ${topic}`, onClose },
-    h(
-      Form,
-      { submitLabel: 'Erase events', kind: 'danger', run, state, isDisabled: key === '' || typed !== topic },
-      h('p', null, 'All existing events with this key will be erased from all partitions. This cannot be undone.'),
-      h(Field, { label: 'Key to erase', value: key, onInput: setKey }),
-      h(Field, {
-        label: 'Encoding',
-        options: ['Text', 'Base64'],
-        hint: 'Give a binary key, or one with a schema, as its stored bytes in Base64.',
-        value: isBase64 ? 'Base64' : 'Text',
-        onInput: (encoding) => setBase64(encoding === 'Base64'),
-      }),
-      h(Field, { label: `Type ${topic} to confirm`, value: typed, onInput: setTyped }),
-    ),
-  );
+export function eraseCommand(cluster, topic, values, onStarted) {
+  const request = (fields) => {
+    const { key, encoding, ...guard } = { ...values, ...fields };
+    return sendJson('POST', pathOf('topic', topic, 'erasures'), {
+      cluster,
+      [encoding === 'Base64' ? 'keys_base64' : 'keys']: [key],
+      ...guard,
+    });
+  };
+  const hint = 'Give a binary key, or one with a schema, as its stored bytes in Base64.';
+  return {
+    title: `Erase a key from ${topic}`,
+    text: 'All existing events with this key will be erased from all partitions. This cannot be undone.',
+    submitLabel: 'Count the events',
+    confirmLabel: 'Erase events',
+    kind: 'danger',
+    name: topic,
+    // A key that the user has not typed is fixed, so its events can be counted at once.
+    fields: values.key
+      ? []
+      : [
+          { name: 'key', label: 'Key to erase', input: { required: true } },
+          { name: 'encoding', label: 'Encoding', input: { options: ['Text', 'Base64'], hint } },
+        ],
+    values,
+    ...planned(request, onStarted),
+  };
 }

@@ -4,7 +4,7 @@ import { eventRef, isTombstone, Tombstone } from './event.js';
 import { decodeText, pluralize, time, truncate } from './format.js';
 import { prettyPrint } from './json.js';
 import { h } from './preact.js';
-import { updateQuery, useRoute } from './route.js';
+import { pushQuery, useRoute } from './route.js';
 import { Notice } from './ui.js';
 
 /** Keys and values are truncated to this length. */
@@ -71,7 +71,7 @@ function Row({ event, isExpanded, previousDay }) {
   const [day, clock] = time(event.timestamp).split(' ');
   return h(
     'tr',
-    { onClick: () => updateQuery({ event: eventRef(event) }) },
+    { onClick: () => pushQuery({ event: eventRef(event) }) },
     h('td', { class: 'time' }, h('span', { class: day === previousDay ? 'visually-hidden' : 'day' }, `${day} `), clock),
     h(
       'td',

@@ -35,9 +35,25 @@ export function Tombstone() {
   return h('i', null, 'none (a tombstone)');
 }
 
-/** Returns the reference to an event that is used in URLs: `partition-offset`. */
+/** Returns the reference to an event that is used in URLs: `partition-offset`, and `.uid` if that is known. */
 export function eventRef(event) {
-  return `${event.partition}-${event.offset}`;
+  return withUid(`${event.partition}-${event.offset}`, event);
+}
+
+function withUid(position, { uid }) {
+  return uid ? `${position}.${uid}` : position;
+}
+
+/** Throws an error if `event` is not the one with this `uid`, which may be missing. */
+export function requireSameEvent(event, uid) {
+  if (uid && event.uid !== uid) {
+    throw new Error('This link is for an event that no longer exists. Another has its offset now, as when a topic is recreated.');
+  }
+}
+
+function parseEventRef(reference) {
+  const [, partition, offset, uid] = /^(\d*)-?(\d*)\.?(.*)/s.exec(reference) ?? [];
+  return { partition, offset, uid };
 }
 
 /** Returns an event's key as text, or null if it has none. */
@@ -58,17 +74,18 @@ export function headersOf(event) {
 
 /** Fetches the event that `reference` identifies. If it was deleted, throws an error rather than returning the next event. */
 export async function fetchEvent(cluster, topic, reference, signal, raw = '') {
-  const [partition, offset] = reference.split('-');
+  const { partition, offset, uid } = parseEventRef(reference);
   const { events } = await searchPage({ cluster, topic, filters: { partition, offset, raw }, cursor: null, limit: 1 }, signal);
-  if (events.length === 0 || eventRef(events[0]) !== reference) {
+  if (events.length === 0 || String(events[0].offset) !== offset) {
     throw new Error('There is no event at this offset. Retention, compaction or an erasure may have removed it.');
   }
+  requireSameEvent(events[0], uid);
   return events[0];
 }
 
 /** Shows the event that `reference` identifies. */
 export function EventDialog({ reference, cluster, topic, onClose }) {
-  const [partition, offset] = reference.split('-');
+  const { partition, offset } = parseEventRef(reference);
   const live = useLive((signal) => fetchEvent(cluster, topic, reference, signal), [reference], NO_POLLING);
   return h(
     Dialog,
@@ -79,7 +96,10 @@ export function EventDialog({ reference, cluster, topic, onClose }) {
 
 function Details({ event, cluster, topic }) {
   const [isSkipping, setSkipping] = useState(false);
-  const due = headersOf(event).filter(({ name }) => name === 'ottla-due').at(-1)?.value ?? '';
+  const due =
+    headersOf(event)
+      .filter(({ name }) => name === 'ottla-due')
+      .at(-1)?.value ?? '';
   const keyLink = link(['topic', cluster, topic], { key_of: eventRef(event) });
   const queues = useLive((signal) => getAll('/queue', 'queues', { cluster, topic, webhooks: false }, signal), [], NO_POLLING).value?.queues;
   const republish = () => {
@@ -118,9 +138,15 @@ function Details({ event, cluster, topic }) {
   ];
 }
 
-/** Returns the reference to a job that is used in URLs: `topic/partition/offset`. */
-export function jobRef({ topic, partition, offset }) {
-  return `${topic}/${partition}/${offset}`;
+/** Returns the reference to a job that is used in URLs: `topic/partition/offset`, and `.uid` if that is known. */
+export function jobRef(job) {
+  return withUid(`${job.topic}/${job.partition}/${job.offset}`, job);
+}
+
+/** Returns the parts of a `jobRef`. */
+export function parseJobRef(reference) {
+  const [topic, ...position] = reference.split('/');
+  return { topic, ...parseEventRef(position.join('-')) };
 }
 
 /** Links to the event's job in each queue. This also finds a finished job, which no list of a queue has. */

@@ -2,16 +2,18 @@
 
 import { get, pathOf } from './api.js';
 import { Chart } from './chart.js';
-import { EraseDialog } from './erasures.js';
+import { useCommands } from './commands.js';
+import { eraseCommand } from './erasures.js';
 import { EventList, FilterErrors } from './event-list.js';
 import { EventDialog, fetchEvent, Key } from './event.js';
-import { number, time, withTimeZone } from './format.js';
+import { number, pluralize, time } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
 import { canErase } from './permissions.js';
-import { h, useEffect, useMemo, useRef, useState } from './preact.js';
-import { link, navigate, updateQuery, useRoute } from './route.js';
+import { h, useEffect, useLayoutEffect, useMemo, useRef, useState } from './preact.js';
+import { link, navigate, pushQuery, updateQuery, useRoute } from './route.js';
 import { exportEvents, searchPage } from './search.js';
 import { Tail } from './tail.js';
+import { parseTime, TimeField } from './times.js';
 import { ErrorNotice, Field, Loaded, Notice, QueryCheckbox } from './ui.js';
 
 const FILTERS = ['key', 'text', 'filter', 'header', 'partition', 'offset', 'since', 'until'];
@@ -40,7 +42,7 @@ export function Events({ cluster, topic }) {
   const { query } = useRoute();
   return [
     query.key_of ? h(EventsOfKey, { key: query.key_of, reference: query.key_of, cluster, topic }) : h(FilteredEvents, { cluster, topic }),
-    query.event && h(EventDialog, { key: query.event, reference: query.event, cluster, topic, onClose: () => updateQuery({ event: '' }) }),
+    query.event && h(EventDialog, { key: query.event, reference: query.event, cluster, topic, onClose: () => pushQuery({ event: '' }) }),
   ];
 }
 
@@ -54,13 +56,18 @@ async function fetchKey(cluster, topic, reference, signal) {
   if (!stored.key && !stored.key_base64) {
     throw new Error('This event has no key.');
   }
-  const base64 = stored.key_base64 ?? btoa(new TextEncoder().encode(stored.key).reduce((text, byte) => text + String.fromCharCode(byte), ''));
+  const base64 =
+    stored.key_base64 ?? btoa(new TextEncoder().encode(stored.key).reduce((text, byte) => text + String.fromCharCode(byte), ''));
   return { event, text: /^\P{Cc}+$/u.test(stored.key ?? '') ? stored.key : null, base64 };
 }
 
 /** The events of one key. The URL refers to one of them, so that the browser's history does not keep an erased key. */
 function EventsOfKey({ cluster, topic, reference }) {
-  const [isErasing, setErasing] = useState(false);
+  const commands = useCommands();
+  const erase = (text, base64) => {
+    const values = text === null ? { key: base64, encoding: 'Base64' } : { key: text, encoding: 'Text' };
+    return eraseCommand(cluster, topic, values, () => navigate(['topic', cluster, topic, 'erasures']));
+  };
   const live = useLive((signal) => fetchKey(cluster, topic, reference, signal), [reference], NO_POLLING);
   return h(Loaded, { live }, ({ event, text, base64 }) => [
     h(
@@ -71,18 +78,11 @@ function EventsOfKey({ cluster, topic, reference }) {
         'div',
         { class: 'actions' },
         h('a', { href: link(['topic', cluster, topic]) }, 'All keys'),
-        canErase(cluster, topic) && h('button', { type: 'button', class: 'danger', onClick: () => setErasing(true) }, 'Erase this key'),
+        canErase(cluster, topic) && commands.button('Erase this key', erase(text, base64), { class: 'danger' }),
       ),
     ),
     h(SearchResults, { cluster, topic, filters: { key_base64: base64 } }),
-    isErasing &&
-      h(EraseDialog, {
-        cluster,
-        topic,
-        storedKey: text === null ? { key_base64: base64 } : { key: text },
-        onStarted: () => navigate(['topic', cluster, topic, 'erasures']),
-        onClose: () => setErasing(false),
-      }),
+    commands.output,
   ]);
 }
 
@@ -91,13 +91,14 @@ function FilteredEvents({ cluster, topic }) {
   const { query } = useRoute();
   const urlFilters = Object.fromEntries(FILTERS.map((name) => [name, query[name] ?? '']));
   const last = RANGES.find((range) => range.value === query.last)?.value ?? '';
-  const recent = useMemo(() => last && new Date(Date.now() - Number(last) * 60_000).toISOString(), [last]);
+  const [searchCount, setSearchCount] = useState(0);
+  const recent = useMemo(() => last && new Date(Date.now() - Number(last) * 60_000).toISOString(), [last, searchCount]);
   const filters = { ...urlFilters, since: urlFilters.since || recent };
   const isTail = query.tail === 'true';
   const hasSearchFilters = ['key', 'text', 'header'].some((name) => filters[name]);
   return [
     h(Volume, { cluster, topic, filters }),
-    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last }),
+    h(Filters, { filters: urlFilters, last, onSearch: () => setSearchCount(searchCount + 1) }),
     (isTail || filters.offset) &&
       hasSearchFilters &&
       h(Notice, { tone: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
@@ -109,7 +110,7 @@ function FilteredEvents({ cluster, topic }) {
           partition: filters.partition,
           filter: filters.filter,
         })
-      : h(SearchResults, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
+      : h(SearchResults, { key: `found ${searchCount} ${JSON.stringify(filters)}`, cluster, topic, filters }),
   ];
 }
 
@@ -148,7 +149,7 @@ function Volume({ cluster, topic, filters }) {
   }
   const iso = (ms) => new Date(ms).toISOString();
   return h(Chart, {
-    label: 'Events over time. Click or drag to zoom in.',
+    label: 'Estimated events over time. Click or drag to zoom in.',
     times: volume.counts.map((_, index) => Date.parse(volume.since) + index * volume.bucket_ms),
     series: [{ name: 'events', values: volume.counts }],
     format: number,
@@ -157,17 +158,23 @@ function Volume({ cluster, topic, filters }) {
   });
 }
 
-function Filters({ filters, last }) {
+function Filters({ filters, last, onSearch }) {
   const local = (text) => (/T.*Z$/.test(text) && Date.parse(text) ? time(Date.parse(text)) : text);
-  const [typed, setTyped] = useState({ ...filters, since: local(filters.since), until: local(filters.until) });
-  const [showsMore, setShowsMore] = useState(FILTERS.slice(2).some((name) => filters[name]));
+  const fromUrl = { ...filters, since: local(filters.since), until: local(filters.until) };
+  const [typed, setTyped] = useState(fromUrl);
+  useLayoutEffect(() => setTyped(fromUrl), [JSON.stringify(fromUrl)]);
+  const [isExpanded, setExpanded] = useState(false);
+  const showsMore = isExpanded || FILTERS.slice(2).some((name) => filters[name] || typed[name]); // no hidden field applies
   const hasFilters = last || FILTERS.some((name) => filters[name]);
   const isCustom = filters.since || filters.until;
-  const field = (name, rest = {}) =>
-    h(Field, { label: LABELS[name], value: typed[name], onInput: (value) => setTyped({ ...typed, [name]: value }), ...rest });
+  const field = (name, rest = {}, component = Field) =>
+    h(component, { label: LABELS[name], value: typed[name], onInput: (value) => setTyped({ ...typed, [name]: value }), ...rest });
   const search = (event) => {
     event.preventDefault();
-    updateQuery({ ...typed, since: withTimeZone(typed.since), until: withTimeZone(typed.until), tail: '' });
+    const header = typed.header.replace(/:\s+/, ':'); // as in the form that publishes
+    const offset = typed.partition && typed.offset;
+    updateQuery({ ...typed, header, offset, since: parseTime(typed.since), until: parseTime(typed.until), tail: '' });
+    onSearch();
   };
   const clear = () => updateQuery(Object.fromEntries([...FILTERS, 'last'].map((name) => [name, ''])));
   return h(
@@ -180,13 +187,14 @@ function Filters({ filters, last }) {
       isCompact: true,
       options: isCustom ? [...RANGES, 'Custom'] : RANGES,
       value: isCustom ? 'Custom' : last,
-      onInput: (minutes) => updateQuery({ ...typed, last: minutes, since: '', until: '', tail: '' }),
+      onInput: (minutes) =>
+        updateQuery({ ...typed, offset: typed.partition && typed.offset, last: minutes, since: '', until: '', tail: '' }),
     }),
     h('button', { type: 'submit', class: 'main' }, 'Search'),
     hasFilters && h('button', { type: 'button', onClick: clear }, 'Clear'),
     h(
       'button',
-      { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setShowsMore(!showsMore) },
+      { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setExpanded(!showsMore) },
       'More filters',
     ),
     h(QueryCheckbox, { label: 'Follow new events', name: 'tail' }),
@@ -204,11 +212,11 @@ function Filters({ filters, last }) {
             hint: 'A CEL expression over topic, key, headers, timestamp and value.',
           }),
         ),
-        field('header', { placeholder: 'name or name:value' }),
+        field('header', { placeholder: 'name or name: value' }),
         field('partition', { inputMode: 'numeric' }),
         typed.partition && field('offset', { inputMode: 'numeric' }),
-        field('since', { placeholder: '2026-01-31 12:00' }),
-        field('until', { placeholder: '2026-01-31 13:00' }),
+        field('since', {}, TimeField),
+        field('until', {}, TimeField),
       ),
   );
 }
@@ -270,7 +278,7 @@ function SearchResults({ cluster, topic, filters }) {
         'p',
         { class: 'progress', role: 'status' },
         h('progress', { value: scanned, max: scanned + (remaining ?? 0) || 1, 'aria-label': 'Search progress' }),
-        `${number(scanned)} events searched`,
+        `${pluralize(scanned, 'event')} searched`,
         h('button', { type: 'button', onClick: stop }, 'Stop'),
       ),
     h(ErrorNotice, { problem, retry: () => search(state, events.length + 50) }),
@@ -320,7 +328,7 @@ function Export({ cluster, topic, filters }) {
       h(
         Notice,
         { tone: 'warning' },
-        `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`,
+        `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or export them under Files.`,
       ),
     h(ErrorNotice, { problem: state.problem }),
   ];

@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
-import { Loaded, Notice, PropertyCard, Section } from './ui.js';
+import { IfPermitted, Notice, PropertyCard, Section } from './ui.js';
 
 /** Lists the version of each node, or only one if they are all the same. */
 function versions(nodes) {
@@ -15,7 +15,7 @@ function versions(nodes) {
 /** Shows the progress of a rolling upgrade, and the command that completes it. */
 export function Features() {
   const live = useLive((signal) => get('/feature', {}, signal), [], 30_000);
-  return h(Loaded, { live }, ({ level, available_level, nodes }) =>
+  return h(IfPermitted, { live }, ({ level, available_level, nodes }) =>
     h(
       Section,
       { title: 'Version' },

@@ -2,9 +2,10 @@
 
 import { Problem, send } from './api.js';
 import { number, pluralize } from './format.js';
-import { useAction } from './live.js';
+import { useAction, useIdempotencyKey } from './live.js';
 import { canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
+import { parseTime, TimeField } from './times.js';
 import { Field, Form, Notice, Section, useFields } from './ui.js';
 
 const FILE_FORMATS = [
@@ -57,13 +58,14 @@ function ImportForm({ cluster, topic }) {
   const [result, setResult] = useState(null);
   const isCsv = fields.type === 'text/csv';
   const hasValues = isCsv || fields.records === 'value';
+  const once = useIdempotencyKey(fields);
   const [run, state] = useAction(async () => {
     setResult(null);
     const { file, type, records, separator, types, key, id, timestamp } = fields;
     const query = { cluster, topic, ...(isCsv ? { separator, types } : { records }), ...(hasValues && { key, id, timestamp }) };
     const headers = { 'Content-Type': type, ...(/\.gz$/i.test(file.name) && { 'Content-Encoding': 'gzip' }) };
     try {
-      setResult(await (await send('POST', '/import', { query, headers, body: file })).json());
+      setResult(await once(async (key) => (await send('POST', '/import', { query, headers: { ...headers, ...key }, body: file })).json()));
     } catch (problem) {
       throw withProgress(problem);
     }
@@ -103,7 +105,8 @@ function ImportForm({ cluster, topic }) {
 function ExportForm({ cluster, topic }) {
   const { fields, bind } = useFields({ format: 'ndjson', from: '', until: '', filter: '', columns: '' });
   const [run, state] = useAction(async () => {
-    const { columns, ...range } = fields;
+    const { columns, format, filter, from, until } = fields;
+    const range = { format, filter, from: parseTime(from), until: parseTime(until) };
     const response = await send('GET', '/export', { query: { cluster, topic, ...range, ...(fields.format === 'csv' && { columns }) } });
     const file = await response.blob().catch(() => {
       throw new Problem(0, { code: 'no_response', detail: 'The export was cut short, so nothing was saved.' });
@@ -119,8 +122,8 @@ function ExportForm({ cluster, topic }) {
       'div',
       { class: 'fields' },
       h(Field, { label: 'Export format', options: EXPORT_FORMATS, ...bind('format') }),
-      h(Field, { label: 'From', hint: 'Optional: a date in UTC, or a time such as 2026-01-31T12:00Z', ...bind('from') }),
-      h(Field, { label: 'Until', hint: 'Optional, and exclusive', ...bind('until') }),
+      h(TimeField, { label: 'From', hint: 'Optional.', ...bind('from') }),
+      h(TimeField, { label: 'Until', hint: 'Optional and exclusive.', ...bind('until') }),
     ),
     h(Field, { label: 'Filter expression', hint: 'Optional, such as value.total > 100', ...bind('filter') }),
     fields.format === 'csv' &&

@@ -17,8 +17,8 @@ const LARGE_RESPONSE_CHARACTERS = 100_000;
  *
  * @param {{cluster: string, topic: string, partition: string, filter: string, position: ?Object}} start `position` is the last position
  *   passed to a listener, or null to start at the end
- * @param {{onResponse: function(!EventsResponse, !Object): void, onError: function(!Error): void}} listener receives each response with the
- *   position after it, and each error
+ * @param {{onResponse: function(!EventsResponse, !Object, boolean): void, onError: function(!Error): void}} listener receives each
+ *   response with the position after it and whether that is likely the end, and each error
  * @param {!AbortSignal} signal stops polling
  */
 export async function follow(start, listener, signal) {
@@ -34,8 +34,9 @@ export async function follow(start, listener, signal) {
       }
       const response = /** @type {!EventsResponse} */ (parseEvents(text));
       position = partition === '' ? { cursor: response.cursor } : { cursor: response.cursor, topic_id: response.topic_id };
-      listener.onResponse(response, position);
-      delayMs = text.length < LARGE_RESPONSE_CHARACTERS && !response.scan_limit_reached ? POLL_INTERVAL_MS : 0;
+      const isAtEnd = text.length < LARGE_RESPONSE_CHARACTERS && !response.scan_limit_reached;
+      listener.onResponse(response, position, isAtEnd);
+      delayMs = isAtEnd ? POLL_INTERVAL_MS : 0;
     } catch (problem) {
       if (signal.aborted) {
         return;
@@ -55,6 +56,6 @@ export async function follow(start, listener, signal) {
 }
 
 /** Returns whether a retry would fail again. */
-function isPermanent(problem) {
+export function isPermanent(problem) {
   return problem instanceof Problem && problem.status >= 400 && problem.status < 500 && !problem.document.retriable;
 }

@@ -76,27 +76,6 @@ export function msSince(at) {
   return at === null || at === undefined ? null : Date.now() - epochMs(at);
 }
 
-/** Returns a sentence that names the zone in which times are entered. */
-export function timeZoneHint() {
-  return isInUtc() ? 'In UTC.' : 'In local time.';
-}
-
-/** Converts a user-entered time to epoch milliseconds. Throws an error if it is invalid. */
-export function parseTime(text) {
-  const ms = Date.parse(withTimeZone(text));
-  if (Number.isNaN(ms)) {
-    throw new Error(`"${text}" is not a valid time.`);
-  }
-  return ms;
-}
-
-/** Interprets a user-entered time without a zone in the display time zone. Other input is returned unchanged. */
-export function withTimeZone(text) {
-  const lacksZone = /^\s*\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d([.,]\d+)?)?\s*$/.test(text);
-  const date = new Date(`${text.trim().replace(' ', 'T').replace(',', '.')}${isInUtc() ? 'Z' : ''}`);
-  return lacksZone && !Number.isNaN(date.getTime()) ? date.toISOString() : text;
-}
-
 /** Returns the bytes of a Base64 text. */
 export function fromBase64(base64) {
   return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));

@@ -1,12 +1,13 @@
 /** Shows the events on which a group's consumers have reported failures, and skips one of them. */
 
 import { pathOf, sendJson } from './api.js';
+import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { number, pluralize } from './format.js';
-import { useAction } from './live.js';
 import { canOperate } from './permissions.js';
-import { h, useState } from './preact.js';
+import { h } from './preact.js';
 import { link } from './route.js';
-import { Dialog, Form, Notice, PropertyList, RelativeTime, Section } from './ui.js';
+import { PropertyList, RelativeTime, Section } from './ui.js';
 
 /** Returns the link to an event of one of a group's partitions. */
 export function linkToEvent(cluster, { topic, partition }, offset, query = {}) {
@@ -20,28 +21,20 @@ export function failedEventName({ topic, partition, failure }) {
 
 /** Lists the failed events of a group. Renders nothing if there are none. */
 export function Failures({ group, onSkipped }) {
-  // A copy of the partition, so that a later report cannot change what the dialog skips.
-  const [selected, setSelected] = useState(null);
-  const [skipped, setSkipped] = useState(null);
+  const commands = useCommands(onSkipped);
   const blocked = group.partitions.filter((each) => each.failure);
-  const finish = () => {
-    setSkipped(selected);
-    setSelected(null);
-    onSkipped();
-  };
   return [
-    skipped && h(Notice, null, `Skipped ${failedEventName(skipped)}.`),
+    commands.output,
     blocked.length > 0 &&
       h(
         Section,
         { title: blocked.length === 1 ? 'Failed event' : 'Failed events' },
-        blocked.map((progress) => h(Failure, { key: failedEventName(progress), group, progress, onSkip: () => setSelected(progress) })),
+        blocked.map((progress) => h(Failure, { key: failedEventName(progress), group, progress, commands })),
       ),
-    selected && h(SkipDialog, { group, progress: selected, onClose: () => setSelected(null), onSkipped: finish }),
   ];
 }
 
-function Failure({ group, progress, onSkip }) {
+function Failure({ group, progress, commands }) {
   const { offset, error, count, first_at: firstAt, last_at: lastAt } = progress.failure;
   // The events at the committed offset may have been deleted.
   const next = progress.last_stable_offset - progress.lag;
@@ -63,24 +56,22 @@ function Failure({ group, progress, onSkip }) {
           `The group continues at offset ${next}, so a skip would also lose up to ${pluralize(offset - next, 'earlier event')}. `,
           'Run the consumer with one event per page until it fails again.',
         )
-      : canOperate() && h('button', { type: 'button', 'aria-label': `Skip this event: ${name}`, onClick: onSkip }, 'Skip this event…'),
+      : canOperate() && commands.button('Skip this event…', skipCommand(group, progress), { 'aria-label': `Skip this event: ${name}` }),
   );
 }
 
-function SkipDialog({ group: { cluster, group }, progress, onClose, onSkipped }) {
+function skipCommand({ cluster, group }, progress) {
   const { topic, partition, failure } = progress;
-  const [run, state] = useAction(async () => {
-    await sendJson('POST', pathOf('group', group, 'skip'), { cluster, topic, partition, offset: failure.offset });
-    onSkipped();
-  });
-  return h(
-    Dialog,
-    { title: 'Skip the failed event', onClose },
-    h(
-      Form,
-      { submitLabel: 'Skip 1 event', run, state, kind: 'danger' },
-      h('p', null, `Group ${group} will not process ${failedEventName(progress)}. The event stays in its topic, and no other is skipped.`),
-      h('p', null, 'If the cause is not the event itself, such as a database that is down, repair that instead.'),
-    ),
-  );
+  const request = (guard) =>
+    sendJson('POST', pathOf('group', group, 'skip'), { cluster, topic, partition, offset: failure.offset, ...guard });
+  return {
+    title: 'Skip the failed event',
+    text: [
+      `Group ${group} will not process ${failedEventName(progress)}. The event stays in its topic, and no other is skipped. `,
+      'If the cause is not the event itself, such as a database that is down, repair that instead.',
+    ],
+    submitLabel: 'Skip 1 event',
+    kind: 'danger',
+    ...planned(request, () => `Skipped ${failedEventName(progress)}.`),
+  };
 }

@@ -39,7 +39,7 @@ export function Group({ cluster, name }) {
       h(Problems, { cluster, type: 'group', name, version: failures }),
       h(Summary, { group, status: statusOf(group) }),
       h(Failures, { group, onSkipped: live.reload }),
-      h(GroupProgress, { group, hasBacklog: group.lag > 0 && statusOf(group).tone !== 'good' }),
+      h(GroupProgress, { group, hasProblem: problem !== null }),
       h(Section, { title: 'Members' }, h(Members, { group })),
       h(
         Section,
@@ -85,6 +85,7 @@ function columnsOf({ cluster, group, members }) {
     active.flatMap((member) => [...member.assignment, ...member.revoking].map((each) => [keyOf(each), memberName(member)])),
   );
   const next = (each) => (each.lag === null ? null : each.last_stable_offset - each.lag);
+  const showLag = (each) => h('span', { 'data-narrow': `at ${number(each.committed)} of ${number(each.end_offset)}` }, number(each.lag));
   const showNext = (each) =>
     each.failure
       ? h('a', { href: linkToEvent(cluster, each, each.failure.offset) }, h(Badge, { tone: 'error', text: 'Failed' }))
@@ -97,7 +98,7 @@ function columnsOf({ cluster, group, members }) {
     { name: 'position', title: 'delivered', isNumber: true, isMinor: true, value: (each) => each.position, format: number },
     { name: 'committed', isNumber: true, isMinor: true, value: (each) => each.committed, format: number },
     { name: 'end', isNumber: true, isMinor: true, value: (each) => each.end_offset, format: number },
-    { name: 'lag', isNumber: true, value: (each) => each.lag, format: number },
+    { name: 'lag', isNumber: true, value: (each) => each.lag, show: showLag },
     { name: 'next', title: 'next event', isNumber: true, value: next, show: showNext },
   ];
 }
@@ -142,10 +143,12 @@ function partitionsOf({ assignment }) {
 }
 
 function DeleteGroup({ cluster, name }) {
-  const summary = 'Deleting a group deletes its committed offsets.';
-  return h(
-    DeleteSection,
-    { noun: 'group', name, path: pathOf('group', name), cluster, summary, onDeleted: () => navigate(['groups'], { cluster }) },
-    h('p', null, 'Its committed offsets are deleted. A new consumer of this group begins at its configured start position.'),
-  );
+  return h(DeleteSection, {
+    noun: 'group',
+    name,
+    path: pathOf('group', name),
+    cluster,
+    summary: 'Deleting a group deletes its committed offsets. A new consumer then begins at its configured start position.',
+    onDeleted: () => navigate(['groups'], { cluster }),
+  });
 }

@@ -26,7 +26,8 @@ export function groupStatus({ problem, active_members: members, lag, recent_lags
     const growth = lag - (recent[Math.floor(recent.length / 2)] ?? lag);
     return { tone: 'warning', text: growth > 0 ? 'Falling behind' : growth < 0 ? 'Catching up' : 'Behind' };
   }
-  return problem === null && lag !== null ? { tone: 'good', text: 'Keeping up' } : { tone: 'idle', text: 'Reading' };
+  // That the server reports no problem does not yet show that a group keeps up.
+  return problem === null && lag === 0 ? { tone: 'good', text: 'Keeping up' } : { tone: 'idle', text: 'Reading' };
 }
 
 /** Adds its `problem` to each group, and sorts them: blocked groups, lagging ones, other active ones, and those without consumers. */

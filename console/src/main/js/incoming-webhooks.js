@@ -168,6 +168,7 @@ export function IncomingWebhook({ cluster, name }) {
     name,
     path: pathOf(RESOURCE, name),
     cluster,
+    hasPlan: false,
     summary: 'Further requests of the provider will be rejected. Stored events remain in the topic.',
     onDeleted: () => navigate(['webhooks', 'incoming']),
   };

@@ -1,13 +1,15 @@
 /** Selects the jobs of one state by conditions in the URL, and changes all of them. */
 
 import { get, pathOf, sendJson } from './api.js';
+import { planned } from './confirmation.js';
 import { number, pluralize } from './format.js';
-import { useLive } from './live.js';
+import { useLive, useReloadOn } from './live.js';
 import { canManageQueue } from './permissions.js';
-import { h, useEffect } from './preact.js';
+import { h } from './preact.js';
+import { whilePaused } from './queue-limits.js';
 import { updateQuery } from './route.js';
 import { Rows } from './table.js';
-import { Loaded, Section } from './ui.js';
+import { Loaded, Notice, Section } from './ui.js';
 
 const CONDITIONS = [
   { name: 'error', label: 'Last error contains' },
@@ -23,23 +25,23 @@ const RUN_NOW = {
   label: 'Run',
   resource: 'reschedule',
   fields: { delay_ms: 0 },
-  effect: 'will be delivered without waiting.',
+  effect: 'The jobs become due at once.',
   submitLabel: 'Run them now',
-  done: 'Started',
+  done: 'Rescheduled',
 };
 const CANCEL = {
   label: 'Cancel',
   resource: 'cancel',
-  effect: 'will not be delivered. The events remain in their topics.',
+  effect: 'The events remain in their topics.',
   submitLabel: 'Cancel permanently',
   kind: 'danger',
   done: 'Cancelled',
 };
-const REDRIVE = { label: 'Redrive', resource: 'redrive', effect: 'will be delivered again.', submitLabel: 'Redrive now', done: 'Redrove' };
+const REDRIVE = { label: 'Redrive', resource: 'redrive', effect: 'They return to the queue.', submitLabel: 'Redrive now', done: 'Redrove' };
 const DISCARD = {
   label: 'Discard',
   resource: 'discard',
-  effect: 'will not be redelivered. The events remain in their topics.',
+  effect: 'The events remain in their topics.',
   submitLabel: 'Discard permanently',
   kind: 'danger',
   done: 'Discarded',
@@ -71,41 +73,28 @@ function describeConditions(selector) {
   ]);
 }
 
-/** Sends a change, or its dry run, until it has covered all selected jobs. Returns the totals. */
-async function changeAll(queue, action, selector, dry_run) {
-  const totals = { count: 0, skipped: 0 };
-  let cursor = null;
-  do {
-    const body = { cluster: queue.cluster, ...selector, ...action.fields, dry_run, cursor };
-    const page = await sendJson('POST', pathOf('queue', queue.name, action.resource), body);
-    totals.count += page.count;
-    totals.skipped += page.skipped;
-    cursor = page.next_cursor;
-  } while (cursor);
-  return totals;
-}
-
-/** Counts the selected jobs, and returns the command that changes them. */
-async function changeCommand(queue, action, selector, scope) {
+/** Returns the command that changes the selected jobs. The server checks the confirmation before it changes the first page. */
+function changeCommand(queue, action, selector, scope) {
   const noun = selector.state === 'dead' ? 'dead letter' : 'job';
-  const { count } = await changeAll(queue, action, selector, true);
-  if (count === 0) {
-    return { perform: async () => `There is no ${noun} to ${action.label.toLowerCase()}.` };
-  }
+  const request = (fields) =>
+    sendJson('POST', pathOf('queue', queue.name, action.resource), { cluster: queue.cluster, ...selector, ...action.fields, ...fields });
+  const finish = async (first) => {
+    let { count, skipped, next_cursor: cursor } = first;
+    while (cursor) {
+      const page = await request({ cursor });
+      count += page.count;
+      skipped += page.skipped;
+      cursor = page.next_cursor;
+    }
+    const rest = skipped > 0 ? ` Skipped ${pluralize(skipped, noun)} whose state did not allow that.` : '';
+    return `${action.done} ${pluralize(count, noun)}.${rest}${action.kind ? '' : whilePaused(queue)}`;
+  };
   return {
     title: `${action.label} ${scope} ${noun}s`,
-    text: [
-      `${pluralize(count, noun)} ${action.effect} `,
-      describeConditions(selector),
-      'Any that match by the time you confirm are included.',
-    ],
+    text: [describeConditions(selector), action.effect, !action.kind && whilePaused(queue)],
     submitLabel: action.submitLabel,
     kind: action.kind,
-    perform: async () => {
-      const totals = await changeAll(queue, action, selector, false);
-      const skipped = totals.skipped > 0 ? ` Skipped ${pluralize(totals.skipped, noun)} whose state did not allow that.` : '';
-      return `${action.done} ${pluralize(totals.count, noun)}.${skipped}`;
-    },
+    ...planned(request, finish),
   };
 }
 
@@ -125,7 +114,7 @@ export function selectionButtons(commands, queue, selector) {
         return '';
       },
     }),
-    actions.map((action) => commands.button(`${action.label} ${scope}`, () => changeCommand(queue, action, selector, scope))),
+    actions.map((action) => commands.button(`${action.label} ${scope}`, changeCommand(queue, action, selector, scope))),
   ];
 }
 
@@ -142,11 +131,11 @@ export function Conditions({ selector }) {
   );
 }
 
-async function fetchErrors(queue, signal) {
+async function fetchErrors(queue, selector, signal) {
   const counts = new Map();
   let cursor = null;
   do {
-    const query = { cluster: queue.cluster, state: 'dead', view: 'summary', cursor };
+    const query = { cluster: queue.cluster, ...selector, view: 'summary', cursor };
     const page = await get(pathOf('queue', queue.name, 'jobs'), query, signal);
     page.errors.forEach(({ error, count }) => counts.set(error, (counts.get(error) ?? 0) + count));
     cursor = page.next_cursor;
@@ -154,28 +143,27 @@ async function fetchErrors(queue, signal) {
   return [...counts].map(([error, count]) => ({ error, count })).sort((a, b) => b.count - a.count);
 }
 
-/** Selects the dead letters that contain an error, and says how many of them have a longer one. */
-function SelectByError({ error, groups }) {
-  const more = groups.filter((other) => other.error !== error && other.error?.includes(error)).reduce((sum, { count }) => sum + count, 0);
-  return h(
-    'button',
-    { type: 'button', onClick: () => updateQuery({ ...NO_CONDITIONS, error }) },
-    more > 0 ? `Select these and ${number(more)} more` : 'Select these',
+/** Warns if the error of a selector also selects dead letters with other errors, which contain it. */
+export function OtherErrors({ queue, selector }) {
+  const live = useLive((signal) => fetchErrors(queue, selector, signal), [JSON.stringify(selector), queue.dead], 30_000);
+  const others = (live.value ?? []).filter(({ error }) => error !== selector.error);
+  const count = others.reduce((sum, group) => sum + group.count, 0);
+  return (
+    count > 0 &&
+    live.value.length > 1 &&
+    h(Notice, { tone: 'warning' }, `The selection includes ${pluralize(count, 'dead letter')} with a longer error that contains this one.`)
   );
 }
 
 /** Groups the dead letters by their last error. */
 export function DeadLettersByError({ queue }) {
-  const live = useLive((signal) => fetchErrors(queue, signal), [], 30_000);
-  useEffect(() => {
-    if (!live.isLoading) {
-      live.reload();
-    }
-  }, [queue.dead]);
-  const columnsFor = (groups) => [
-    { name: 'error', isFlexible: true, value: ({ error }) => error ?? 'No reason known' },
+  const live = useLive((signal) => fetchErrors(queue, { state: 'dead' }, signal), [], 30_000);
+  useReloadOn(live, queue.dead);
+  const selectButton = (error) => h('button', { type: 'button', onClick: () => updateQuery({ ...NO_CONDITIONS, error }) }, 'Select these');
+  const columns = [
+    { name: 'error', isFlexible: true, show: ({ error }) => h('div', { class: 'prose' }, error ?? 'No reason known') },
     { name: 'dead letters', isNumber: true, show: ({ count }) => number(count) },
-    { name: 'actions', isActions: true, show: ({ error }) => error && h(SelectByError, { error, groups }) },
+    { name: 'actions', isActions: true, show: ({ error }) => error && selectButton(error) },
   ];
   return h(
     Section,
@@ -183,7 +171,7 @@ export function DeadLettersByError({ queue }) {
     h(Loaded, { live }, (groups) => [
       h(Rows, {
         label: 'Errors',
-        columns: columnsFor(groups),
+        columns,
         rows: groups.slice(0, MAX_SHOWN_ERRORS),
         keyOf: ({ error }) => error ?? '',
         isShort: true,

@@ -2,13 +2,16 @@
 
 import { getEvents, MAX_LIMIT, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
-import { eventRef, isTombstone, jobRef, Key, Value } from './event.js';
-import { number, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
+import { planned } from './confirmation.js';
+import { eventRef, isTombstone, jobRef, Key, parseJobRef, requireSameEvent, Value } from './event.js';
+import { number, pluralize, timeToSecond } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
 import { h } from './preact.js';
+import { whilePaused } from './queue-limits.js';
 import { resend } from './resend.js';
-import { link, updateQuery } from './route.js';
+import { link, pushQuery, updateQuery } from './route.js';
+import { AS_TIME } from './times.js';
 import { Badge, Dialog, Loaded, Notice, PropertyList } from './ui.js';
 
 /** The states of a job by their API names. Those with a text for an `empty` list can be listed, and the queue has a counter for them. */
@@ -45,11 +48,11 @@ export function jobName(job) {
 
 /** A button that opens the details of a job. */
 export function JobLink({ job }) {
-  return h('button', { type: 'button', class: 'plain link', onClick: () => updateQuery({ job: jobRef(job) }) }, jobName(job));
+  return h('button', { type: 'button', class: 'plain link', onClick: () => pushQuery({ job: jobRef(job) }) }, jobName(job));
 }
 
 /** Fetches a page of the queue's jobs, keeping their values as raw JSON text. */
-export function fetchJobs(queue, query, signal) {
+export function fetchJobs(queue, query, signal = undefined) {
   return getEvents(pathOf('queue', queue.name, 'jobs'), { cluster: queue.cluster, ...query }, signal);
 }
 
@@ -79,27 +82,30 @@ function runAgainButton(commands, queue, job) {
     title: `Run ${jobName(job)} again`,
     text: 'This event will be delivered again, but not before the due time with which it was published.',
     submitLabel: 'Resend the event',
-    perform: () => resend(queue, { topic, partition, offset }).then(() => `${jobName(job)} is in the queue again.`),
+    perform: () => resend(queue, { topic, partition, offset }).then(() => `${jobName(job)} is in the queue again.${whilePaused(queue)}`),
   });
 }
 
 function deadLetterButtons(commands, queue, job) {
   const { topic, partition, offset } = job;
-  const settle = async (resource, verb) => {
-    const { count } = await sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset });
-    if (count === 0) {
-      throw new Error(`Event ${jobName(job)} is no longer a dead letter.`);
-    }
-    return `${verb} ${jobName(job)}.`;
-  };
+  const settle = (resource, message) =>
+    planned(
+      (guard) => sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset, ...guard }),
+      ({ count }) => (count > 0 ? message : `Event ${jobName(job)} is no longer a dead letter.`),
+    );
   return [
-    commands.button('Redrive', { perform: () => settle('redrive', 'Redrove') }),
+    commands.button('Redrive', {
+      title: `Redrive ${jobName(job)}`,
+      submitLabel: 'Redrive now',
+      routineKinds: ['jobs_changed'],
+      ...settle('redrive', `Redrove ${jobName(job)}.${whilePaused(queue)}`),
+    }),
     commands.button('Discard', {
       title: `Discard ${jobName(job)}`,
-      text: 'This event will not be redelivered. It remains in its topic.',
+      text: 'The event remains in its topic.',
       submitLabel: 'Discard permanently',
       kind: 'danger',
-      perform: () => settle('discard', 'Discarded'),
+      ...settle('discard', `Discarded ${jobName(job)}.`),
     }),
   ];
 }
@@ -115,34 +121,30 @@ function waitingJobButtons(commands, queue, job) {
         title: `Run ${jobName(job)} now`,
         text: 'This event will be delivered without waiting for its due time.',
         submitLabel: 'Run',
-        perform: () => post('reschedule', { delay_ms: 0 }).then(() => `${jobName(job)} is due now.`),
+        perform: () => post('reschedule', { delay_ms: 0 }).then(() => `${jobName(job)} is due now.${whilePaused(queue)}`),
       }),
     commands.button('Reschedule', {
       title: `Reschedule ${jobName(job)}`,
       submitLabel: 'Save',
-      fields: [
-        {
-          name: 'due_at',
-          label: 'Due time',
-          parse: (text) => new Date(parseTime(text)).toISOString(),
-          input: { type: 'datetime-local', required: true, hint: `${timeZoneHint()} At most 30 days from now.` },
-        },
-      ],
+      fields: [{ name: 'due_at', label: 'Due time', ...AS_TIME, input: { required: true, isFuture: true } }],
       perform: async (fields) => `${jobName(job)} is due at ${timeToSecond((await post('reschedule', fields)).due_at)}.`,
     }),
     commands.button(queue.webhook ? 'Cancel delivery' : 'Cancel job', {
       title: `Cancel ${jobName(job)}`,
-      text: `This event will not be delivered by ${queue.name}. It remains in its topic.`,
+      text: 'The event remains in its topic.',
       submitLabel: 'Cancel permanently',
       kind: 'danger',
-      perform: () => post('cancel', {}).then(() => `Cancelled ${jobName(job)}.`),
+      ...planned(
+        (guard) => post('cancel', guard),
+        () => `Cancelled ${jobName(job)}.`,
+      ),
     }),
   ];
 }
 
 /** Shows the job with a `reference` from `jobRef`, or else the jobs that were published with `id`. */
 export function JobDialog({ queue, reference, id, onChange }) {
-  const [topic, partition, offset] = reference?.split('/') ?? [];
+  const { topic, partition, offset, uid } = reference ? parseJobRef(reference) : {};
   const load = async (signal) => {
     // An id never selects more jobs than fit on the largest page.
     const { events, unreadable = [] } = await fetchJobs(queue, reference ? { topic, partition, offset } : { id, limit: MAX_LIMIT }, signal);
@@ -150,6 +152,7 @@ export function JobDialog({ queue, reference, id, onChange }) {
       updateQuery({ id: '', job: jobRef(events[0]) }); // a later event may have the same id
       return null;
     }
+    events.forEach((event) => requireSameEvent(event, uid));
     return { jobs: events, unreadable };
   };
   const live = useLive(load, [], reference ? 2000 : NO_POLLING);
@@ -163,7 +166,7 @@ export function JobDialog({ queue, reference, id, onChange }) {
     {
       title: `${queue.webhook ? 'Event' : 'Job'} ${jobName(live.value?.jobs[0] ?? { id, topic, partition, offset })}`,
       isWide: true,
-      onClose: () => updateQuery({ job: '', id: '' }),
+      onClose: () => pushQuery({ job: '', id: '' }),
     },
     commands.output,
     h(Loaded, { live }, details),
@@ -225,6 +228,7 @@ function describeEntry({ type, delivery }) {
     rescheduled: { tone: 'active', text: 'Rescheduled' },
     redriven: { tone: 'active', text: 'Redriven' },
     cancelled: { tone: 'idle', text: 'Cancelled' },
+    discarded: OUTCOMES.discarded,
     accepted: { tone: 'good', text: `Attempt ${delivery} succeeded` },
     due: { tone: 'idle', text: 'Next attempt' },
   };
@@ -232,7 +236,12 @@ function describeEntry({ type, delivery }) {
 }
 
 function History({ job }) {
-  const entries = [{ type: 'published', at: job.timestamp }, ...job.history, ...(job.due_at ? [{ type: 'due', at: job.due_at }] : [])];
+  const entries = [
+    { type: 'published', at: job.timestamp },
+    ...job.history,
+    job.due_at && { type: 'due', at: job.due_at },
+    job.outcome === 'discarded' && { type: 'discarded' }, // the queue does not store when
+  ].filter(Boolean);
   const itemOf = (entry) => {
     const { tone, text } = describeEntry(entry);
     return h(
@@ -240,7 +249,7 @@ function History({ job }) {
       { class: tone },
       h('strong', null, text),
       ' ',
-      h('small', null, timeToSecond(entry.at)),
+      entry.at && h('small', null, timeToSecond(entry.at)),
       entry.reason && h('code', null, entry.reason),
     );
   };

@@ -3,11 +3,11 @@
 import { useCommands } from './commands.js';
 import { preview } from './event-list.js';
 import { jobRef, keyText } from './event.js';
-import { Conditions, hasConditions, selectionButtons, selectorOf } from './job-selection.js';
+import { Conditions, hasConditions, OtherErrors, selectionButtons, selectorOf } from './job-selection.js';
 import { fetchJobs, jobButtons, JobLink, UnreadableJobs } from './job.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { h, useState } from './preact.js';
-import { updateQuery, useRoute } from './route.js';
+import { pushQuery, useRoute } from './route.js';
 import { RelativeTime } from './ui.js';
 
 /** Fetches a full page, although the server may return short ones. */
@@ -32,7 +32,7 @@ function columnsOf(queue, state, commands) {
     { name: queue.webhook ? 'event' : 'job', show: (job) => h(JobLink, { job }) },
     { name: 'key', show: (job) => keyText(job) !== null && h('code', { dir: 'auto' }, keyText(job)) },
     hasFailed
-      ? { name: 'last error', isFlexible: true, value: (job) => job.last_error }
+      ? { name: 'last error', isFlexible: true, show: (job) => job.last_error && h('div', { class: 'prose' }, job.last_error) }
       : { name: 'value', isFlexible: true, show: (job) => h('code', { dir: 'auto' }, preview(job)) },
     (hasFailed || state === 'in_flight') && {
       name: 'attempts',
@@ -57,11 +57,12 @@ export function Jobs({ queue, state, onChange }) {
   return [
     h(
       SearchForm,
-      { label: queue.webhook ? 'Event id' : 'Job id', onSearch: (id) => updateQuery({ id }) },
+      { label: queue.webhook ? 'Event id' : 'Job id', onSearch: (id) => id && pushQuery({ id }) },
       selectionButtons(commands, queue, selector),
     ),
     commands.output,
     h(Conditions, { selector }),
+    selector.error && state.name === 'dead' && h(OtherErrors, { queue, selector }),
     h(PagedTable, {
       key: JSON.stringify(selector),
       label: `${state.text} jobs`,

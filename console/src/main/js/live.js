@@ -1,27 +1,42 @@
 /** Hooks for polling server state and for running user actions. */
 
+import { newIdempotencyKey } from './api.js';
 import { useCallback, useEffect, useRef, useState } from './preact.js';
 
 /** The interval of a value that is not polled. It is still loaded again when the page becomes visible. */
 export const NO_POLLING = 0;
 
+/** If a poll takes longer, the last value counts as stale. */
+const SLOW_RESPONSE_MS = 8000;
+
+/** The longest delay between polls while the server does not respond, so that all parts of a view recover together. */
+const RECONNECT_INTERVAL_MS = 2000;
+
+const LOADING = { value: null, loadedAt: null, problem: null, isLoading: true };
+
 /**
- * Polls `load` while the page is visible, one request at a time. The last value is kept after a failure.
+ * Polls `load` while the page is visible, one request at a time. After a failure, the last value is kept, unless its resource is gone.
+ * It is stale whenever there is a `problem`.
  *
  * @param {function(!AbortSignal): !Promise<?>} load
  * @param {!Array<?>} inputs the dependencies of `load`; a change discards the value and reloads immediately
  * @param {number=} intervalMs the delay between loads, or `NO_POLLING`
- * @return {{value: ?, problem: ?Error, isLoading: boolean, reload: function(): void}}
+ * @return {{value: ?, loadedAt: ?number, problem: ?Error, isLoading: boolean, reload: function(): void}}
  */
 export function useLive(load, inputs, intervalMs = 5000) {
-  const [state, setState] = useState({ value: null, problem: null, isLoading: true });
+  const [state, setState] = useState(LOADING);
   const pollRef = useRef(() => {});
+  const latestLoad = useRef(null);
+  latestLoad.current = load;
   useEffect(() => {
     const abortController = new AbortController();
     let timer = 0;
     let isBusy = false;
     let isReloadPending = false;
-    setState({ value: null, problem: null, isLoading: true });
+    const update = (next) => abortController.signal.aborted || setState(next);
+    const markSlow = () =>
+      update((last) => (last.value === null ? last : { ...last, problem: new Error('The server is slow to respond.') }));
+    setState(LOADING);
     const poll = async () => {
       clearTimeout(timer);
       if (isBusy) {
@@ -29,22 +44,21 @@ export function useLive(load, inputs, intervalMs = 5000) {
         return;
       }
       isBusy = true;
+      let isUnreachable = false;
       do {
         isReloadPending = false;
+        const slowTimer = setTimeout(markSlow, SLOW_RESPONSE_MS);
         try {
-          const value = await load(abortController.signal);
-          if (!abortController.signal.aborted) {
-            setState({ value, problem: null, isLoading: false });
-          }
+          update({ value: await latestLoad.current(abortController.signal), loadedAt: Date.now(), problem: null, isLoading: false });
         } catch (problem) {
-          if (!abortController.signal.aborted) {
-            setState((last) => ({ value: last.value, problem, isLoading: false }));
-          }
+          isUnreachable = problem.status === 0;
+          update((last) => ({ ...(problem.status === 404 ? LOADING : last), problem, isLoading: false }));
         }
+        clearTimeout(slowTimer);
       } while (isReloadPending && !abortController.signal.aborted);
       isBusy = false;
       if (intervalMs !== NO_POLLING && !document.hidden && !abortController.signal.aborted) {
-        timer = setTimeout(poll, intervalMs);
+        timer = setTimeout(poll, isUnreachable ? Math.min(intervalMs, RECONNECT_INTERVAL_MS) : intervalMs);
       }
     };
     const onVisibilityChange = () => (document.hidden ? clearTimeout(timer) : poll());
@@ -58,7 +72,18 @@ export function useLive(load, inputs, intervalMs = 5000) {
     };
   }, inputs);
   const reload = useCallback(() => pollRef.current(), []);
-  return { value: state.value, problem: state.problem, isLoading: state.isLoading, reload };
+  return { value: state.value, loadedAt: state.loadedAt, problem: state.problem, isLoading: state.isLoading, reload };
+}
+
+/** Reloads the result of `useLive` when `version` changes. Unlike a change of its inputs, this keeps the value, and so the focus. */
+export function useReloadOn(live, version) {
+  const lastVersion = useRef(version);
+  useEffect(() => {
+    if (lastVersion.current !== version) {
+      lastVersion.current = version;
+      live.reload();
+    }
+  }, [version]);
 }
 
 /**
@@ -79,4 +104,20 @@ export function useAction(action) {
     }
   };
   return [run, state];
+}
+
+/**
+ * Returns a function that runs a request with an `Idempotency-Key` header. The key stays the same until the request succeeds or `input`
+ * changes, so that a user can repeat it after a lost response.
+ */
+export function useIdempotencyKey(input) {
+  const attempt = useRef(null);
+  return async (request) => {
+    if (attempt.current?.input !== input) {
+      attempt.current = { input, header: newIdempotencyKey() };
+    }
+    const response = await request(attempt.current.header);
+    attempt.current = null;
+    return response;
+  };
 }

@@ -19,7 +19,7 @@ import { link, navigate } from './route.js';
 import { Rows } from './table.js';
 import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Field, Form, LimitField, Loaded, Notice, Section, Stats, useFields, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Field, Form, IfPermitted, LimitField, Loaded, Notice, Section, Stats, useFields, View } from './ui.js';
 import { WebhookConditions } from './webhooks.js';
 
 /** The maximum number of groups, of topics and of queues listed. */
@@ -53,7 +53,7 @@ export function Overview() {
         ),
       h(Section, { title: 'Clusters', actions: create('cluster', 'plain link') }, h(ClusterCards, { clusters })),
     ]),
-    !live.problem && h(ErrorNotice, { problem: deployment.problem, retry: deployment.reload }),
+    !live.problem && deployment.problem?.status !== 403 && h(ErrorNotice, { problem: deployment.problem, retry: deployment.reload }),
     hasSeveralNodes && h(Nodes, deployment.value),
     live.value && [h(DiskSummary), h(Quarantined, { clusters: live.value.clusters.map((cluster) => cluster.name) }), h(Features)],
     dialog === 'topic' && h(CreateTopic, { cluster: '', onClose: () => setDialog('') }),
@@ -201,7 +201,9 @@ function Quarantined({ clusters }) {
     [clusters.join('\n')],
     30_000,
   );
-  return h(Loaded, { live }, (summaries) => h(QuarantinedDirectories, { directories: summaries.flatMap((cluster) => cluster.quarantined) }));
+  return h(IfPermitted, { live }, (summaries) =>
+    h(QuarantinedDirectories, { directories: summaries.flatMap((cluster) => cluster.quarantined) }),
+  );
 }
 
 function CreateCluster({ onClose }) {

@@ -1,6 +1,6 @@
 /** Lists that the server returns in pages. */
 
-import { useLive } from './live.js';
+import { useLive, useReloadOn } from './live.js';
 import { h, useEffect, useState } from './preact.js';
 import { clusterColumn, Rows } from './table.js';
 import { Loaded } from './ui.js';
@@ -20,11 +20,7 @@ export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs,
   const [cursors, setCursors] = useState([null]);
   const cursor = cursors[cursors.length - 1];
   const live = useLive((signal) => load(cursor, signal), [cursor], intervalMs);
-  useEffect(() => {
-    if (!live.isLoading) {
-      live.reload();
-    }
-  }, [revision]);
+  useReloadOn(live, revision);
   const next = live.value?.next;
   const isFirst = cursors.length === 1;
   const table = (rows) =>

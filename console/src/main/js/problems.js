@@ -2,8 +2,8 @@
 
 import { get } from './api.js';
 import { number, pluralize } from './format.js';
-import { useLive } from './live.js';
-import { h, useEffect, useRef, useState } from './preact.js';
+import { useLive, useReloadOn } from './live.js';
+import { h, useState } from './preact.js';
 import { link, useRoute } from './route.js';
 import { ErrorNotice, HealthStatus, Icon, RelativeTime } from './ui.js';
 
@@ -69,13 +69,7 @@ async function fetchProblems({ cluster, type, name }, signal) {
  */
 function useProblems({ cluster, type, name }, version = null) {
   const live = useLive((signal) => fetchProblems({ cluster, type, name }, signal), [cluster, type, name], 5000);
-  const lastVersion = useRef(version);
-  useEffect(() => {
-    if (lastVersion.current !== version) {
-      lastVersion.current = version;
-      live.reload();
-    }
-  }, [version]);
+  useReloadOn(live, version);
   return live;
 }
 
@@ -104,6 +98,9 @@ export function useProblemCodes(scope, version = null) {
 export function Problems({ cluster, type, name, code, version, healthyText }) {
   const live = useProblems({ cluster, type, name }, version);
   const [showsAll, setShowsAll] = useState(false);
+  if (live.problem?.status === 403) {
+    return null;
+  }
   if (live.problem) {
     return [
       h(HealthStatus, { tone: 'warning' }, 'Problems could not be checked.'),
@@ -125,8 +122,11 @@ export function Problems({ cluster, type, name, code, version, healthyText }) {
         { class: 'problems', 'aria-label': 'Problems' },
         shown.map((problem) => h(Entry, { key: keyOf(problem), problem })),
       ),
-    hidden > 0 && h('button', { type: 'button', class: 'plain link', onClick: () => setShowsAll(true) }, `Show ${pluralize(hidden, 'more problem')}`),
-    showsAll && total > problems.length && h('p', { class: 'hint' }, `The server lists the ${problems.length} most urgent of ${number(total)}.`),
+    hidden > 0 &&
+      h('button', { type: 'button', class: 'plain link', onClick: () => setShowsAll(true) }, `Show ${pluralize(hidden, 'more problem')}`),
+    showsAll &&
+      total > problems.length &&
+      h('p', { class: 'hint' }, `The server lists the ${problems.length} most urgent of ${number(total)}.`),
   ];
 }
 

@@ -3,8 +3,8 @@
 import { send } from './api.js';
 import { headersOf, isTombstone, takeDraft } from './event.js';
 import { decodeText, pluralize } from './format.js';
-import { jsonErrorOf, prettyPrint } from './json.js';
-import { useAction } from './live.js';
+import { jsonErrorOf } from './json.js';
+import { useAction, useIdempotencyKey } from './live.js';
 import { h, useState } from './preact.js';
 import { link } from './route.js';
 import { Field, Form, Notice, useFields } from './ui.js';
@@ -44,7 +44,7 @@ function parseHeader(line) {
 
 /** Returns the initial form values for a new event, or for an event to republish. */
 function fieldsOf(event) {
-  const headers = event ? headersOf(event) : [];
+  const headers = event ? headersOf(event).filter(({ name }) => name !== 'ottla-id') : []; // the copy gets an id of its own
   const text = event?.value_base64 === undefined ? event?.value_text : (decodeText(event.value_base64) ?? undefined);
   const kind = text !== undefined ? 'text' : event?.value_base64 !== undefined ? 'base64' : event && isTombstone(event) ? 'none' : 'json';
   return {
@@ -54,7 +54,7 @@ function fieldsOf(event) {
     isKeyJson: event?.is_key_json === true,
     keySchemaId: String(event?.key_schema_id ?? ''),
     kind,
-    value: event ? (text ?? event.value_base64 ?? (kind === 'none' ? '' : prettyPrint(event.value))) : '{"hello":"world"}',
+    value: event ? (text ?? event.value_base64 ?? (kind === 'none' ? '' : event.value)) : '{"hello":"world"}',
     headers: headers.map(formatHeader).join('\n'),
     schemaId: String(event?.schema_id ?? ''),
     partition: '',
@@ -77,7 +77,7 @@ function eventOf(fields) {
   if (fields.kind === 'json') {
     add('value', fields.value);
     if (fields.schemaId !== '') {
-      add('schema_id', fields.schemaId);
+      add('schema_id', Number(fields.schemaId));
     }
   } else if (fields.kind === 'none') {
     add('value', 'null');
@@ -89,7 +89,7 @@ function eventOf(fields) {
     add('header_list', JSON.stringify(headers.map(parseHeader)));
   }
   if (fields.partition !== '') {
-    add('partition', fields.partition);
+    add('partition', Number(fields.partition));
   }
   return `{${parts.join(',')}}`;
 }
@@ -99,13 +99,14 @@ export function Produce({ cluster, topic }) {
   const { fields, setFields, bind } = useFields(() => fieldsOf(takeDraft()));
   const [result, setResult] = useState(null);
   const jsonError = fields.kind === 'json' ? jsonErrorOf(fields.value) : null;
+  const once = useIdempotencyKey(fields);
   const [publish, state] = useAction(async () => {
     setResult(null);
     const count = Number(fields.count);
     const envelope = `"topic":${JSON.stringify(topic)},"cluster":${JSON.stringify(cluster)},"results":"partitions"`;
     const body = `{${envelope},"events":[${Array(count).fill(eventOf(fields)).join(',')}]}`;
-    const response = await send('POST', '/events', { body, headers: { 'Content-Type': 'application/json' } });
-    setResult(await response.json());
+    const post = async (key) => (await send('POST', '/events', { body, headers: { 'Content-Type': 'application/json', ...key } })).json();
+    setResult(await once(post));
   });
   return h(
     Form,

@@ -95,3 +95,8 @@ export function reasonsToWait(queue) {
       (queue.fair ? 'Blocked jobs wait for the turn of their key.' : 'Blocked jobs wait for an earlier job of their key.'),
   ].filter(Boolean);
 }
+
+/** Returns a sentence to append to the result of making jobs due, if they cannot run yet. */
+export function whilePaused(queue) {
+  return queue.paused ? ` Nothing is delivered until ${queue.name} is resumed.` : '';
+}

@@ -2,12 +2,12 @@
 
 import { getAll, pathOf, sendJson } from './api.js';
 import { AS_HEADERS, AS_LIST, AS_SECONDS, useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { DeleteSection } from './delete.js';
-import { duration, labelOf, number, pluralize } from './format.js';
+import { duration, labelOf, number } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue, canOperate } from './permissions.js';
 import { h } from './preact.js';
-import { backlogOf } from './queue-health.js';
 import { LIMIT_FIELDS, limitProperties } from './queue-limits.js';
 import { resendRangeCommand } from './resend.js';
 import { link, navigate } from './route.js';
@@ -111,7 +111,13 @@ function settingFields(resource, queue) {
       isHalfWidth: true,
       input: { options: orderings, disabled: orderings.length === 1, hint: 'Order by key is fixed at creation.' },
     },
-    !queue && { name: 'from', label: 'Start at', isHalfWidth: true, input: { options: STARTS } },
+    {
+      name: 'from',
+      label: queue ? 'Start the added topics at' : 'Start at',
+      isHalfWidth: true,
+      isShown: ({ topics }) => !queue || AS_LIST.parse(topics).some((topic) => !queue.topics.includes(topic)),
+      input: { options: queue ? [{ value: '', label: 'Choose a start' }, ...STARTS] : STARTS, required: true },
+    },
     ...advancedFields(resource, !queue),
   ].filter(Boolean);
 }
@@ -128,13 +134,14 @@ export function useNameFields() {
 
 /** Returns the command that creates a queue or webhook, and opens its page. */
 export function createCommand(resource, nameFields) {
+  const values = { order: 'none', from: resource === 'webhook' ? 'latest' : 'earliest' };
   return {
     title: `Create a ${resource}`,
     submitLabel: 'Create',
     fields: [...nameFields, ...settingFields(resource, null)],
-    values: { order: 'none', from: resource === 'webhook' ? 'latest' : 'earliest', fair: false }, // the server's defaults
+    values: { ...values, fair: false },
     perform: async (settings) => {
-      const created = await sendJson('POST', pathOf(resource), settings);
+      const created = await sendJson('POST', pathOf(resource), { ...values, ...settings });
       navigate([resource, created.cluster, created.name]);
     },
   };
@@ -142,7 +149,11 @@ export function createCommand(resource, nameFields) {
 
 /** Changes the given settings of a queue or webhook. */
 export async function alter(queue, changes) {
-  await sendJson('PATCH', pathOf(resourceOf(queue), queue.name), { cluster: queue.cluster, ...changes });
+  await patch(queue, changes);
+}
+
+function patch(queue, changes) {
+  return sendJson('PATCH', pathOf(resourceOf(queue), queue.name), { cluster: queue.cluster, ...changes });
 }
 
 /** Returns the command that edits a queue or webhook. */
@@ -151,8 +162,12 @@ export function editCommand(queue) {
     title: `Edit ${resourceOf(queue)} ${queue.name}`,
     submitLabel: 'Save',
     fields: settingFields(resourceOf(queue), queue),
-    values: queue,
-    perform: (changes) => alter(queue, changes).then(() => 'The settings were saved.'),
+    confirmLabel: 'Save anyway',
+    values: { ...queue, from: '' },
+    ...planned(
+      (fields) => patch(queue, fields.fair === false ? { ...fields, max_per_key: null } : fields),
+      () => 'The settings were saved.',
+    ),
   };
 }
 
@@ -219,7 +234,7 @@ export function QueueSettings({ queue, onChange }) {
     ['Dropped', queue.dropped],
   ];
   const card = (title, items) => h(Section, { title }, h(PropertyCard, { items }));
-  const loss = `${pluralize(backlogOf(queue) + queue.scheduled, 'unfinished event')} and ${pluralize(queue.dead, 'dead letter')} will not be delivered. They remain in their topics.`;
+  const summary = `Deleting a ${noun} ends its deliveries. The events remain in their topics.`;
   return [
     h(
       'div',
@@ -232,6 +247,6 @@ export function QueueSettings({ queue, onChange }) {
     ),
     canManageQueue(queue) && h(ResendSection, { queue, onChange }),
     canManageQueue(queue) &&
-      h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary: loss, onDeleted: () => navigate([`${noun}s`]) }),
+      h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary, canForce: true, onDeleted: () => navigate([`${noun}s`]) }),
   ];
 }

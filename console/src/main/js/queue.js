@@ -2,6 +2,7 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { jobRef, keyText } from './event.js';
 import { age, msSince, number, pluralize } from './format.js';
 import { DeadLettersByError } from './job-selection.js';
@@ -15,7 +16,7 @@ import { Problems } from './problems.js';
 import { backlogOf, conditionOf } from './queue-health.js';
 import { reasonsToWait } from './queue-limits.js';
 import { alter, editCommand, pauseButton, QueueSettings, resourceOf, sourceProperties } from './queue-settings.js';
-import { link, updateQuery, useRoute } from './route.js';
+import { link, pushQuery, useRoute } from './route.js';
 import { Rows } from './table.js';
 import { QueueThroughput } from './traffic.js';
 import { Badge, Loaded, PropertyCard, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
@@ -105,15 +106,9 @@ export function QueueSummary({ queue, stats, properties }) {
 export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
   const { query } = useRoute();
   const isShownIfEmpty = { blocked: queue.order === 'key' || queue.fair, unscanned: false };
-  const states = JOB_STATES.filter(
-    ({ name, empty }) => empty && ((isShownIfEmpty[name] ?? true) || queue[name] > 0 || name === tab),
-  );
+  const states = JOB_STATES.filter(({ name, empty }) => empty && ((isShownIfEmpty[name] ?? true) || queue[name] > 0 || name === tab));
   const state = states.find(({ name }) => name === tab);
-  const titleOf = ({ name, text, tone }) => [
-    text,
-    ' ',
-    h(Badge, { tone: queue[name] > 0 ? tone : 'idle', text: number(queue[name]) }),
-  ];
+  const titleOf = ({ name, text, tone }) => [text, ' ', h(Badge, { tone: queue[name] > 0 ? tone : 'idle', text: number(queue[name]) })];
   const lastTabs = [...(queue.webhook ? [] : [['finished', 'Finished']]), ['settings', 'Settings']];
   const tabs = [...firstTabs, ...states.map((each) => [each.name, titleOf(each)]), ...lastTabs];
   return [
@@ -138,7 +133,7 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
 function FinishedJobs({ queue }) {
   const linkTo = (topic) => h('li', { key: topic }, h('a', { href: link(['topic', queue.cluster, topic]) }, `Events of ${topic}`));
   return [
-    h(SearchForm, { label: 'Job id', onSearch: (id) => updateQuery({ id }) }),
+    h(SearchForm, { label: 'Job id', onSearch: (id) => id && pushQuery({ id }) }),
     h(
       'div',
       { class: 'empty' },
@@ -166,24 +161,21 @@ function BlockingEvents({ queue }) {
 
 function clearKeyCommand(queue, blocked) {
   const { topic, key, key_base64 } = blocked;
+  const request = (guard) =>
+    sendJson('POST', pathOf('queue', queue.name, 'clear-key'), { cluster: queue.cluster, topic, key, key_base64, ...guard });
+  const report = ({ dead, complete }) => {
+    const message = `Moved ${pluralize(dead, 'event')} to the dead letters.`;
+    if (!complete) {
+      throw new Error(`${message} The key has more events, so try again.`);
+    }
+    return message;
+  };
   return {
     title: `Clear key ${keyText(blocked)}`,
     text: `All unfinished events of this key in ${topic} become dead letters, except one that is in flight. You can redrive them later.`,
     submitLabel: 'Move to dead letters',
     kind: 'danger',
-    perform: async () => {
-      const { dead, complete } = await sendJson('POST', pathOf('queue', queue.name, 'clear-key'), {
-        cluster: queue.cluster,
-        topic,
-        key,
-        key_base64,
-      });
-      const message = `Moved ${pluralize(dead, 'event')} to the dead letters.`;
-      if (!complete) {
-        throw new Error(`${message} The key has more events, so try again.`);
-      }
-      return message;
-    },
+    ...planned(request, report),
   };
 }
 
@@ -210,7 +202,7 @@ function BlockedKeys({ queue, onChange }) {
 function RecentFailures({ queue }) {
   const reasonOf = (failure) => failure.reason || 'No reason given';
   const columns = [
-    { name: 'error', isFlexible: true, value: reasonOf },
+    { name: 'error', isFlexible: true, show: (failure) => h('div', { class: 'prose' }, reasonOf(failure)) },
     jobColumn('latest event'),
     { name: 'time', show: (failure) => h(RelativeTime, { at: failure.at }) },
   ];

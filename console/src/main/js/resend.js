@@ -1,12 +1,10 @@
 /** Resends the events of a queue or webhook. */
 
 import { MAX_LIMIT, pathOf, sendJson } from './api.js';
-import { number, parseTime, pluralize, timeZoneHint } from './format.js';
+import { number, pluralize } from './format.js';
+import { whilePaused } from './queue-limits.js';
+import { AS_TIME } from './times.js';
 
-const ACTIONS = [
-  { value: '', label: 'Resend the events' },
-  { value: 'true', label: 'Only count them' },
-];
 const FORGOTTEN_CANCELLATIONS = [
   { value: '', label: 'Leave them out' },
   { value: 'true', label: 'Include them' },
@@ -21,19 +19,19 @@ export function resend(queue, fields) {
 export function resendRangeCommand(queue) {
   // After an error, submitting the same range continues it, so that its first events are not sent a third time.
   const progressByRange = new Map();
-  const perform = async (range) => {
+  const perform = async (range, guard) => {
     const key = JSON.stringify(range);
     const progress = progressByRange.get(key) ?? { count: 0, pending: 0, cancelled: 0, maybe_cancelled: 0, next: undefined };
     progressByRange.set(key, progress);
     do {
-      const page = await resend(queue, { ...range, limit: MAX_LIMIT, cursor: progress.next });
+      const page = await resend(queue, { ...range, ...guard, limit: MAX_LIMIT, cursor: progress.next });
       for (const name of ['count', 'pending', 'cancelled', 'maybe_cancelled']) {
         progress[name] += page[name] ?? 0;
       }
       progress.next = page.next_cursor;
     } while (progress.next);
     progressByRange.delete(key);
-    return summaryOf(progress, range['dry_run']);
+    return summaryOf(progress) + whilePaused(queue);
   };
   return {
     title: 'Resend a time range',
@@ -41,35 +39,34 @@ export function resendRangeCommand(queue) {
       'The stored events in this range that match the filter are sent again, even if they were delivered. Cancelled ones are left out.',
       queue.webhook && ' They keep their webhook-id.',
     ],
-    submitLabel: 'Resend events',
+    submitLabel: 'Count the events',
+    confirmLabel: 'Resend events',
     fields: rangeFields(),
+    plan: async (range) => (await resend(queue, { ...range, dry_run: true })).plan,
     perform,
   };
 }
 
 function rangeFields() {
-  const timeField = (name, label, input) => ({
-    name,
-    label,
-    isHalfWidth: true,
-    parse: parseTime,
-    input: { type: 'datetime-local', ...input },
-  });
-  const flagField = (name, label, options) => ({ name, label, parse: (text) => text === 'true', input: { options } });
   return [
-    timeField('since', 'Since', { required: true, hint: timeZoneHint() }),
-    timeField('until', 'Until', { hint: 'Optional and exclusive.' }),
+    { name: 'since', label: 'Since', isHalfWidth: true, ...AS_TIME, input: { required: true } },
+    { name: 'until', label: 'Until', isHalfWidth: true, ...AS_TIME, input: { hint: 'Optional and exclusive.' } },
     { name: 'filter', label: 'Matching', input: { hint: 'Optional. A further filter that the events must match.' } },
     { name: 'except_filter', label: 'Skipped by', input: { hint: 'Optional. An earlier filter, to send only what it has skipped.' } },
-    flagField('dry_run', 'Action', ACTIONS),
-    { ...flagField('force', 'Events that may have been cancelled', FORGOTTEN_CANCELLATIONS), isAdvanced: true },
+    {
+      name: 'force',
+      label: 'Events that may have been cancelled',
+      isAdvanced: true,
+      parse: Boolean,
+      input: { options: FORGOTTEN_CANCELLATIONS },
+    },
   ];
 }
 
-function summaryOf({ count, pending, cancelled, maybe_cancelled }, isDryRun) {
+function summaryOf({ count, pending, cancelled, maybe_cancelled }) {
   const waiting = pending > 0 ? `, in addition to ${number(pending)} already waiting` : '';
   return [
-    `${pluralize(count, 'event')} ${isDryRun ? 'would' : 'will'} be sent again${waiting}.`,
+    `${pluralize(count, 'event')} will be sent again${waiting}.`,
     cancelled > 0 && `Left out as cancelled: ${number(cancelled)}.`,
     maybe_cancelled > 0 && `Left out as possibly cancelled: ${number(maybe_cancelled)}.`,
   ]

@@ -1,10 +1,12 @@
 /** The dialog that previews and resets the offsets of an inactive group. */
 
 import { get, pathOf, sendJson } from './api.js';
-import { memberName, number, pluralize, withTimeZone } from './format.js';
+import { Confirmation, planned, useConfirmation } from './confirmation.js';
+import { memberName, number, pluralize } from './format.js';
 import { useAction } from './live.js';
 import { h, useState } from './preact.js';
 import { Rows } from './table.js';
+import { parseTime, TimeField } from './times.js';
 import { Dialog, Field, Form, Notice } from './ui.js';
 
 const TARGETS = [
@@ -51,7 +53,7 @@ async function offsetOf(cluster, topic, partition, target, value, from) {
     case 'shift':
       return Math.max(from ?? 0, partition.start_offset) + Number(value);
     default: {
-      const found = await get('/events', { cluster, topic, partition: partition.partition, from: withTimeZone(value), max_events: 1 });
+      const found = await get('/events', { cluster, topic, partition: partition.partition, from: parseTime(value), max_events: 1 });
       return found.events[0]?.offset ?? found.next_offset;
     }
   }
@@ -62,18 +64,12 @@ async function commitsOf(cluster, group, topic) {
   return new Map(partitions.map((each) => [each.partition, each.committed]));
 }
 
-/** Commits the previewed offsets. Throws if the committed offsets have changed since the preview, or a new offset is out of range. */
-async function apply(cluster, group, topic, resets) {
+/** A confirmation does not bound the number of events, which a commit since the preview would have changed. */
+async function requireSameCommits({ cluster, group, topic }, resets) {
   const commits = await commitsOf(cluster, group, topic);
-  if (resets.some(({ partition, from, to, start, end }) => commits.get(partition) !== from || to === '' || to < start || to > end)) {
-    throw new Error('The preview no longer matches the offsets of the group. Nothing was changed.');
+  if (resets.some(({ partition, from }) => (commits.get(partition) ?? null) !== from)) {
+    throw new Error('The offsets of the group have moved since the preview. Nothing was changed.');
   }
-  await sendJson('POST', '/offset', {
-    cluster,
-    group,
-    topic,
-    offsets: resets.map(({ partition, to }) => ({ partition, offset: Number(to) })),
-  });
 }
 
 /** Lists the active members, because the server rejects an offset reset while there are any. */
@@ -95,11 +91,9 @@ export function ActiveMembersWarning({ members }) {
 export function ResetDialog({ cluster, group, onClose }) {
   const topics = [...new Set(group.partitions.map((each) => each.topic))];
   const [fields, setFields] = useState({ topic: topics[0] ?? '', partition: '', target: 'earliest', value: '' });
-  const [resets, setResets] = useState(null);
-  const set = (name) => (value) => {
-    setFields({ ...fields, ...(name === 'topic' && { partition: '' }), [name]: value });
-    setResets(null);
-  };
+  const [previewed, setPreviewed] = useState(null);
+  const resets = previewed?.fields === fields ? previewed.resets : null;
+  const set = (name) => (value) => setFields({ ...fields, ...(name === 'topic' && { partition: '' }), [name]: value });
   // An offset or shift usually applies to one partition, so applying it to all must be an explicit choice.
   const isNumber = fields.target === 'offset' || fields.target === 'shift';
   const partition = fields.partition || (isNumber ? '' : 'all');
@@ -110,49 +104,49 @@ export function ResetDialog({ cluster, group, onClose }) {
       .filter((each) => each.topic === fields.topic)
       .map((each) => ({ value: String(each.partition), label: `${each.partition} (lag ${number(each.lag)})` })),
   ];
-  const [run, state] = useAction(async () => {
-    if (resets === null) {
-      setResets(await targetsOf(cluster, group.group, { ...fields, partition }));
-    } else {
-      await apply(cluster, group.group, fields.topic, resets).finally(() => setResets(null));
-      onClose();
-    }
+  const [preview, state] = useAction(async () => {
+    setPreviewed(null);
+    const targets = await targetsOf(cluster, group.group, { ...fields, partition });
+    setPreviewed({ fields, resets: targets });
   });
+  const isBlocked = group.members.some((member) => member.active);
+  const value = { required: true, value: fields.value, onInput: set('value') };
   return h(
     Dialog,
     { title: `Reset the offsets of ${group.group}`, onClose },
     h(ActiveMembersWarning, { members: group.members }),
     h(
       Form,
-      {
-        submitLabel: resets === null ? 'Preview' : 'Apply reset',
-        run,
-        state,
-        isDisabled: group.members.some((member) => member.active) || !fields.topic || !partition,
-      },
+      { submitLabel: 'Preview', run: preview, state, isDisabled: isBlocked || !fields.topic || !partition },
       topics.length > 1 && h(Field, { label: 'Topic', options: topics, value: fields.topic, onInput: set('topic') }),
       h(Field, { label: 'Reset to', options: TARGETS, value: fields.target, onInput: set('target') }),
       h(Field, { label: 'Partition', options: partitions, value: partition, onInput: set('partition') }),
-      (isNumber || fields.target === 'time') &&
-        h(Field, {
-          label: { time: 'Time', offset: 'Offset', shift: 'Number of events' }[fields.target],
-          placeholder: { time: '2026-01-31 12:00', offset: '0', shift: '-1000' }[fields.target],
-          type: isNumber ? 'number' : 'text',
-          required: true,
-          value: fields.value,
-          onInput: set('value'),
-        }),
-      resets && h(Preview, { resets, onChange: setResets }),
+      fields.target === 'time' && h(TimeField, { label: 'Time', ...value }),
+      fields.target === 'offset' && h(Field, { label: 'Offset', placeholder: '0', type: 'number', ...value }),
+      fields.target === 'shift' && h(Field, { label: 'Number of events', placeholder: '-1000', type: 'number', ...value }),
     ),
+    resets && h(Apply, { reset: { cluster, group: group.group, topic: fields.topic }, initial: resets, isBlocked, onApplied: onClose }),
   );
+}
+
+/** Confirms the previewed offsets. They are absolute, so that a repeated shift moves no further. */
+function Apply({ reset, initial, isBlocked, onApplied }) {
+  const [resets, setResets] = useState(initial);
+  const offsets = resets.map(({ partition, to }) => ({ partition, offset: Number(to) }));
+  const { plan, perform } = planned((guard) => sendJson('POST', '/offset', { ...reset, offsets, ...guard }), onApplied);
+  const confirmation = useConfirmation({
+    inputs: resets,
+    plan: () => plan({}),
+    perform: (guard) => requireSameCommits(reset, resets).then(() => perform({}, guard)),
+    isPlannedAtOnce: true,
+  });
+  return h(Confirmation, { confirmation, submitLabel: 'Apply reset', isDisabled: isBlocked }, h(Preview, { resets, onChange: setResets }));
 }
 
 /** The effect in each partition. Each new offset can be edited. */
 function Preview({ resets, onChange }) {
   const distance = ({ from, to, start }) => to - Math.max(from ?? 0, start);
   const effect = (by) => (by === 0 ? 'none' : `${by > 0 ? 'skips' : 'replays'} ${number(Math.abs(by))}`);
-  const replayed = resets.reduce((sum, reset) => sum + Math.max(0, -distance(reset)), 0);
-  const skipped = resets.reduce((sum, reset) => sum + Math.max(0, distance(reset)), 0);
   const edit = (reset) => (event) => onChange(resets.map((each) => (each === reset ? { ...reset, to: event.target.value } : each)));
   const columns = [
     { name: 'partition', value: (reset) => reset.partition },
@@ -173,12 +167,5 @@ function Preview({ resets, onChange }) {
     },
     { name: 'effect', isNumber: true, value: (reset) => effect(distance(reset)) },
   ];
-  return [
-    h(Rows, { label: 'Preview', columns, rows: resets, keyOf: (reset) => reset.partition }),
-    h(
-      Notice,
-      { tone: skipped > 0 ? 'warning' : 'info' },
-      `${pluralize(replayed, 'event')} will be read again, and ${number(skipped)} will be skipped.`,
-    ),
-  ];
+  return h(Rows, { label: 'Preview', columns, rows: resets, keyOf: (reset) => reset.partition });
 }

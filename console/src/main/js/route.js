@@ -58,6 +58,12 @@ export function updateQuery(changes) {
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
+/** Like `updateQuery`, but adds a history entry. It opens and closes details, so that Back stays in their view. */
+export function pushQuery(changes) {
+  history.pushState(null, '', location.href);
+  updateQuery(changes);
+}
+
 /** Returns the current route, and re-renders the component when it changes. */
 export function useRoute() {
   const [route, setRoute] = useState(current);

@@ -1,10 +1,10 @@
 /** Schedules, which publish an event at the times of a cron expression. */
 
-import { getAll, pathOf, Problem, send, sendJson } from './api.js';
+import { getAll, newIdempotencyKey, pathOf, Problem, send } from './api.js';
 import { AS_HEADERS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
 import { eventRef, headersOf, isTombstone, Key, Tombstone, Value } from './event.js';
-import { capitalize, msSince, pluralize, timeToSecond, timeZoneHint } from './format.js';
+import { capitalize, msSince, pluralize, timeToSecond } from './format.js';
 import { jsonErrorOf, parseEvents } from './json.js';
 import { useLive } from './live.js';
 import { canChangeSchedule, canCreateSchedule } from './permissions.js';
@@ -13,6 +13,7 @@ import { Problems } from './problems.js';
 import { useNameFields } from './queue-settings.js';
 import { link, navigate } from './route.js';
 import { clusterColumn, Table } from './table.js';
+import { zoneName } from './times.js';
 import { Badge, Loaded, PropertyCard, PropertyList, RelativeTime, Section, View } from './ui.js';
 
 const FIELDS = [
@@ -61,16 +62,22 @@ function createCommand(nameFields) {
   };
 }
 
+/** All attempts from one dialog publish the same event. */
+function runCommand({ cluster, name, topic }) {
+  const request = { json: { cluster }, headers: newIdempotencyKey() };
+  return {
+    title: `Run ${name} now`,
+    text: `This publishes one event to ${topic} in cluster ${cluster}. The times of the schedule are not affected.`,
+    submitLabel: 'Run',
+    perform: () => send('POST', pathOf('schedule', name, 'run'), request).then(() => `Published an event to ${topic}.`),
+  };
+}
+
 function changeButtons(commands, schedule) {
-  const { cluster, name, topic, paused } = schedule;
+  const { cluster, name, paused } = schedule;
   const alter = (changes) => sendFields('PATCH', pathOf('schedule', name), { cluster, ...changes });
   return [
-    commands.button('Run now', {
-      title: `Run ${name} now`,
-      text: `This publishes one event to ${topic}. The times of the schedule are not affected.`,
-      submitLabel: 'Run',
-      perform: () => sendJson('POST', pathOf('schedule', name, 'run'), { cluster }).then(() => `Published an event to ${topic}.`),
-    }),
+    commands.button('Run now', async () => runCommand(schedule)),
     commands.button(paused ? 'Resume' : 'Pause', { perform: () => alter({ paused: !paused }).then(() => '') }),
     commands.button('Edit', {
       title: `Edit schedule ${name}`,
@@ -141,6 +148,7 @@ export function Schedule({ cluster, name }) {
     name,
     path: pathOf('schedule', name),
     cluster,
+    hasPlan: false,
     summary: 'The schedule will publish no more events. Those that it has published remain in the topic.',
     onDeleted: () => navigate(['schedules']),
   };
@@ -171,7 +179,10 @@ function timeProperties({ cluster, cron, time_zone: timeZone, next_times: nextTi
   return [
     ['Cron expression', h('code', null, cron)],
     ['Time zone', timeZone],
-    ['Next times', nextTimes.length > 0 ? [nextTimes.map(itemOf), h('small', null, timeZoneHint())] : 'None'],
+    [
+      'Next times',
+      nextTimes.length > 0 ? [nextTimes.map(itemOf), h('small', null, `In ${zoneName()}. The cron expression is in ${timeZone}.`)] : 'None',
+    ],
     ['Last event', lastEvent ? h(LastEvent, { cluster, event: lastEvent }) : 'None'],
     error && ['Error', h('strong', { class: 'failed' }, `${capitalize(error)}.`)],
   ];

@@ -5,7 +5,7 @@ import { useCommands } from './commands.js';
 import { Diff } from './diff.js';
 import { labelOf, number, timeToSecond } from './format.js';
 import { prettyPrint } from './json.js';
-import { NO_POLLING, useLive } from './live.js';
+import { NO_POLLING, useLive, useReloadOn } from './live.js';
 import { canOperate, canRegisterSchemas } from './permissions.js';
 import { h } from './preact.js';
 import { link, navigate, updateQuery, useRoute } from './route.js';
@@ -152,7 +152,7 @@ function changeButtons(commands, cluster, { selected, level }) {
   };
   const remove = {
     title: 'Delete this subject',
-    text: `All versions of ${subject} will be soft-deleted. Stored events can still be decoded.`,
+    text: `All versions of ${subject} in cluster ${cluster} will be soft-deleted. Stored events can still be decoded.`,
     submitLabel: 'Delete',
     kind: 'danger',
     perform: () => sendJson('DELETE', subjectPath(cluster, subject)).then(() => navigate(['schemas'])),
@@ -165,7 +165,8 @@ function changeButtons(commands, cluster, { selected, level }) {
 /** One subject, with the differences between two of its versions. */
 export function Subject({ cluster, name }) {
   const { query } = useRoute();
-  const live = useLive((signal) => loadVersions(cluster, name, query, signal), [query.version, query.base], NO_POLLING);
+  const live = useLive((signal) => loadVersions(cluster, name, query, signal), [], NO_POLLING);
+  useReloadOn(live, `${query.version} ${query.base}`);
   const commands = useCommands(live.reload);
   return h(
     View,
@@ -235,7 +236,7 @@ export function TopicSchema({ cluster, name }) {
     const items = [
       ['Validation', labelOf(MODES, topic.schema_validation)],
       ['Subject', hasSubject ? h('a', { href: link(['schema', cluster, subject]) }, subject) : `${subject} (not registered)`],
-      ['Rejected requests', number(rejected.count)],
+      ['Rejected requests', [number(rejected.count), ' ', h('small', null, 'since the server started')]],
     ];
     return [
       commands.output,
@@ -256,5 +257,12 @@ function Rejections({ rejections }) {
     { name: 'reason', isFlexible: true, show: (rejection) => h('div', { class: 'prose' }, rejection.detail) },
   ];
   const keyOf = (rejection) => rejections.indexOf(rejection);
-  return h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf, isShort: true, empty: 'No rejected values.' });
+  return h(Rows, {
+    label: 'Recent rejections',
+    columns,
+    rows: rejections,
+    keyOf,
+    isShort: true,
+    empty: 'No values were rejected since the server started.',
+  });
 }

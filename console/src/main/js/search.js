@@ -44,7 +44,7 @@ async function pageFrom({ cluster, topic, filters: { partition, offset, filter, 
 
 async function page({ cluster, topic, filters, cursor, limit }, signal = undefined) {
   const response = await send('GET', '/search', {
-    query: { cluster, topic, ...filters, offset: '', cursor, limit: Math.min(limit, 1000) },
+    query: { cluster, topic, ...filters, loose: filters.text && true, offset: '', cursor, limit: Math.min(limit, 1000) },
     signal,
   });
   return response.text();

@@ -77,7 +77,7 @@ function SkipFor(skip) {
             h(
               'p',
               null,
-              `${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`,
+              `In cluster ${cluster}, ${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`,
             ),
             h('p', null, 'No consumer has reported a failure of this event. Check your application’s log before you skip it.'),
             h(ActiveMembersWarning, { members }),

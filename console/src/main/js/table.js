@@ -78,7 +78,7 @@ function sorted(rows, columns, sort) {
 
 /** Returns a cluster column if the rows span several clusters, otherwise an empty list. */
 export function clusterColumn(rows) {
-  return rows.some((row) => row.cluster !== rows[0].cluster) ? [{ name: 'cluster', isMinor: true, value: (row) => row.cluster }] : [];
+  return rows.some((row) => row.cluster !== rows[0].cluster) ? [{ name: 'cluster', value: (row) => row.cluster }] : [];
 }
 
 function cellOf({ show, value, format }, row) {

@@ -1,8 +1,8 @@
 /** Live tail. It resumes without gaps after a pause or a lost connection, and counts any missing offsets. */
 
 import { EventList, FilterErrors } from './event-list.js';
-import { follow } from './follow.js';
-import { number } from './format.js';
+import { follow, isPermanent } from './follow.js';
+import { number, pluralize } from './format.js';
 import { h, useEffect, useRef, useState } from './preact.js';
 import { ErrorNotice, Notice } from './ui.js';
 
@@ -12,7 +12,9 @@ const MAX_EVENTS = 300;
 /** Buffers received events between renders. */
 class TailBuffer {
   constructor() {
-    this.events = [];
+    /** The events since the tail was last at the end of the topic, newest first. */
+    this.arriving = [];
+    this.earlier = [];
     this.count = 0;
     this.missing = 0;
     this.next = new Map();
@@ -20,15 +22,24 @@ class TailBuffer {
   }
 
   /** Adds events, and counts the offset gaps within each partition. */
-  add(events, position) {
+  add(events, position, isAtEnd) {
     for (const event of events) {
       const expected = this.next.get(event.partition) ?? event.offset;
       this.missing += Math.max(0, event.offset - expected);
       this.next.set(event.partition, event.offset + 1);
     }
     this.count += events.length;
-    this.events = [...events.slice(-MAX_EVENTS).reverse(), ...this.events].slice(0, MAX_EVENTS);
     this.position = position;
+    // A backlog arrives partition by partition. Sorting all events instead would hide a new one that has an old timestamp.
+    this.arriving = [...this.arriving, ...events].sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset).slice(0, MAX_EVENTS);
+    if (isAtEnd) {
+      this.earlier = this.newest();
+      this.arriving = [];
+    }
+  }
+
+  newest() {
+    return [...this.arriving, ...this.earlier].slice(0, MAX_EVENTS);
   }
 }
 
@@ -55,8 +66,8 @@ export function Tail({ cluster, topic, partition, filter }) {
     polls.current = abortController;
     let frame = 0;
     const listener = {
-      onResponse: (response, position) => {
-        received.current.add(response.events, position);
+      onResponse: (response, position, isAtEnd) => {
+        received.current.add(response.events, position, isAtEnd);
         setProblem(null);
         setConnected(true);
         setFilterErrors((before) => before + (response.filter_errors ?? 0));
@@ -87,17 +98,20 @@ export function Tail({ cluster, topic, partition, filter }) {
     polls.current.abort(); // abort now, without waiting for the effect cleanup
     setPaused(!isPaused);
   };
-  const { events, count, missing } = received.current;
+  const { count, missing } = received.current;
+  const events = received.current.newest();
+  const hasEnded = isPermanent(problem);
   return [
     h(
       'p',
       { class: 'progress', role: 'status' },
       h('span', { class: isConnected ? 'dot live' : 'dot', 'aria-hidden': true }),
-      isPaused ? 'Paused. ' : isConnected ? 'Live. ' : 'Connecting… ',
+      hasEnded ? 'Stopped. ' : isPaused ? 'Paused. ' : isConnected ? 'Live. ' : 'Connecting… ',
       filter
-        ? `${number(count)} matching events received.`
-        : `${number(count)} events received, ${missing === 0 ? 'none missing' : `${number(missing)} offsets without an event`}.`,
-      h('button', { type: 'button', onClick: pause }, isPaused ? 'Resume' : 'Pause'),
+        ? `${pluralize(count, 'matching event')} received.`
+        : `${pluralize(count, 'event')} received, ${missing === 0 ? 'none missing' : `${pluralize(missing, 'offset')} without an event`}.`,
+      count > events.length && ` Only the newest ${number(events.length)} are shown.`,
+      !hasEnded && h('button', { type: 'button', onClick: pause }, isPaused ? 'Resume' : 'Pause'),
     ),
     h(ErrorNotice, { problem }),
     skipped.map((range) =>

@@ -1,7 +1,8 @@
 /** Access token management. */
 
 import { getAll, pathOf, sendJson } from './api.js';
-import { DeleteDialog } from './delete.js';
+import { useCommands } from './commands.js';
+import { deleteCommand } from './delete.js';
 import { time } from './format.js';
 import { useAction, useLive } from './live.js';
 import { canAdminister } from './permissions.js';
@@ -19,7 +20,15 @@ const ROLES = [
 export function Tokens() {
   const live = useLive((signal) => getAll('/token', 'tokens', {}, signal), []);
   const [isCreating, setCreating] = useState(false);
-  const [nameToRevoke, setNameToRevoke] = useState(null);
+  const commands = useCommands(live.reload);
+  const revoke = ({ name }) =>
+    deleteCommand({
+      noun: 'token',
+      name,
+      path: pathOf('token', name),
+      summary: 'Connections that use this token, including streams, are closed within one second.',
+      onDeleted: () => `Revoked ${name}.`,
+    });
   const endCreation = () => {
     setCreating(false);
     live.reload();
@@ -31,29 +40,17 @@ export function Tokens() {
     {
       name: 'actions',
       isActions: true,
-      show: (token) =>
-        canAdminister() && h('button', { type: 'button', onClick: () => setNameToRevoke(token.name) }, `Revoke ${token.name}`),
+      show: (token) => canAdminister() && commands.button(`Revoke ${token.name}`, revoke(token)),
     },
   ];
   return [
     h(
       Section,
       { title: 'Tokens', actions: canAdminister() && h('button', { type: 'button', onClick: () => setCreating(true) }, 'Create a token') },
+      commands.output,
       h(AdminOnly, { live }, ({ tokens }) => h(Table, { label: 'Tokens', columns, rows: tokens, keyOf: (token) => token.id })),
     ),
     isCreating && h(CreateToken, { onClose: endCreation }),
-    nameToRevoke &&
-      h(
-        DeleteDialog,
-        {
-          noun: 'token',
-          name: nameToRevoke,
-          path: pathOf('token', nameToRevoke),
-          onDeleted: live.reload,
-          onClose: () => setNameToRevoke(null),
-        },
-        h('p', null, 'Connections that use this token, including streams, are closed within one second.'),
-      ),
   ];
 }
 
@@ -61,7 +58,7 @@ function CreateToken({ onClose }) {
   const { fields, bind } = useFields({ name: '', role: '', grants: '' });
   const [created, setCreated] = useState(null);
   const [create, state] = useAction(async () => {
-    const grants = fields.grants.split(/\s+/).filter(Boolean);
+    const grants = fields.grants.split(/,?\s+|,$/).filter(Boolean);
     setCreated(
       await sendJson('POST', '/token', {
         name: fields.name,

@@ -2,18 +2,20 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { DeleteSection } from './delete.js';
 import { deleteEventsCommand } from './disks.js';
 import { Erasures } from './erasures.js';
 import { Events } from './events.js';
 import { Files } from './files.js';
 import { bytes, duration, number, pluralize, retention, time } from './format.js';
-import { NO_POLLING, useAction, useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { canErase, canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Problems } from './problems.js';
 import { Produce } from './produce.js';
 import { Readers } from './readers.js';
+import { ReplicaStates } from './replicas.js';
 import { link, navigate } from './route.js';
 import { TopicSchema } from './schemas.js';
 import { Table } from './table.js';
@@ -80,12 +82,6 @@ function StorageSummary({ cluster, name }) {
   );
 }
 
-/** Returns a replica's lag behind the partition leader, in events; null if the replica is offline. */
-function replicaLag(partition, id) {
-  const replica = partition.replica_details.find((each) => each.broker === id);
-  return replica && partition.end_offset !== null ? Math.max(0, partition.end_offset - replica.end_offset) : null;
-}
-
 function columnsOf(cluster, topic) {
   return [
     {
@@ -101,19 +97,13 @@ function columnsOf(cluster, topic) {
     },
     {
       name: 'replicas',
-      value: (partition) => Math.max(...partition.replicas.map((id) => replicaLag(partition, id) ?? Infinity)),
-      show: (partition) =>
-        partition.replicas.map((id) => {
-          const lag = replicaLag(partition, id);
-          const state = id === partition.leader ? 'leads' : lag === null ? 'failed' : 'follows';
-          const text =
-            id === partition.leader ? 'leader' : lag === null ? 'offline' : lag === 0 ? 'in sync' : `${number(lag)} events behind`;
-          return h('span', { key: id, class: `broker ${state}`, title: `broker ${id}: ${text}` }, lag ? `${id} −${number(lag)}` : id);
-        }),
+      title: 'replicas, by broker',
+      value: (partition) => Math.max(...partition.replica_states.map(({ lag }) => lag ?? Infinity)),
+      show: (partition) => h(ReplicaStates, { replicas: partition.replica_states }),
     },
     { name: 'start', isMinor: true, isNumber: true, value: (partition) => partition.start_offset, format: number },
     { name: 'end', isNumber: true, value: (partition) => partition.end_offset, format: number },
-    { name: 'size', isNumber: true, value: sizeOf, format: bytes },
+    { name: 'size', isMinor: true, isNumber: true, value: sizeOf, format: bytes },
     { name: 'ids', isMinor: true, isNumber: true, value: idSizeOf, format: bytes },
   ];
 }
@@ -160,7 +150,7 @@ function Settings({ cluster, name }) {
         h(
           Section,
           { title: 'Storage', actions: deleteButton(topic) },
-          h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload })),
+          h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, commands })),
         ),
       h(Section, { title: 'Details' }, h(PropertyCard, { items: propertiesOf(topic) })),
     ),
@@ -210,7 +200,7 @@ function configChanges(stored, text) {
   return Object.fromEntries([...changes].filter(([name, value]) => value !== stored[name]));
 }
 
-function SettingsForm({ cluster, topic, reload }) {
+function SettingsForm({ cluster, topic, commands }) {
   const configs = topic.configs ?? {};
   const configLines = Object.entries(configs).map(([name, value]) => `${name}=${value}`);
   const before = {
@@ -225,16 +215,24 @@ function SettingsForm({ cluster, topic, reload }) {
   const fields = { ...before, ...edits };
   const set = (name) => (value) => setEdits({ ...edits, [name]: value });
   const changed = Object.entries(fields).filter(([name, value]) => value !== before[name]);
-  const [save, state] = useAction(async (force) => {
+  const saveCommand = async () => {
     const parsers = { compression: String, configs: (text) => configChanges(configs, text) };
-    const values = changed.map(([name, value]) => [name, (parsers[name] ?? Number)(value)]);
-    await sendJson('PATCH', pathOf('topic', topic.name), { cluster, force, ...Object.fromEntries(values) });
-    setEdits({});
-    reload();
-  });
+    const values = Object.fromEntries(changed.map(([name, value]) => [name, (parsers[name] ?? Number)(value)]));
+    return {
+      title: `Change the settings of ${topic.name}`,
+      submitLabel: 'Save anyway',
+      kind: 'danger',
+      name: topic.name,
+      routineKinds: [],
+      ...planned(
+        (guard) => sendJson('PATCH', pathOf('topic', topic.name), { cluster, ...values, ...guard }),
+        () => setEdits({}),
+      ),
+    };
+  };
   return h(
     Form,
-    { submitLabel: 'Save', run: save, state, isDisabled: changed.length === 0 },
+    { submitLabel: 'Save', run: () => commands.start(saveCommand), state: commands.progress, isDisabled: changed.length === 0 },
     h(LimitField, {
       label: 'Retention in hours',
       unlimited: 'No time limit',
@@ -278,16 +276,14 @@ function SettingsForm({ cluster, topic, reload }) {
   );
 }
 
-function DeleteTopic({ cluster, topic: { name, partition_details: partitions } }) {
-  const count = partitions.reduce((sum, partition) => sum + (partition.end_offset - partition.start_offset), 0);
-  const summary = 'Deleting a topic deletes its events on all brokers.';
-  return h(
-    DeleteSection,
-    { noun: 'topic', name, path: pathOf('topic', name), cluster, summary, onDeleted: () => navigate(['topics'], { cluster }) },
-    h(
-      'p',
-      null,
-      `${number(count)} events in ${partitions.length} partitions will be deleted, along with the committed offsets for this topic.`,
-    ),
-  );
+function DeleteTopic({ cluster, topic: { name } }) {
+  return h(DeleteSection, {
+    noun: 'topic',
+    name,
+    path: pathOf('topic', name),
+    cluster,
+    summary: 'Deleting a topic deletes its events on all brokers, and the committed offsets for it.',
+    canForce: true,
+    onDeleted: () => navigate(['topics'], { cluster }),
+  });
 }

@@ -26,7 +26,7 @@ export const TOPIC_COLUMNS = [
 ];
 
 const DETAILS = [
-  { name: 'events', isMinor: true, isNumber: true, value: (topic) => topic.events, format: number },
+  { name: 'events', title: 'events, at most', isMinor: true, isNumber: true, value: (topic) => topic.events, format: number },
   {
     name: 'size',
     isNumber: true,

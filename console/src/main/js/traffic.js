@@ -5,7 +5,7 @@ import { Chart } from './chart.js';
 import { age, bytes, rate } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
-import { Badge, Loaded, Section, Stats } from './ui.js';
+import { Badge, IfPermitted, Loaded, Section, Stats } from './ui.js';
 
 /** The minimum number of intervals shown, even if the server started more recently. */
 const MIN_INTERVALS = 30;
@@ -72,7 +72,7 @@ export function TotalTraffic({ clusters }) {
   const live = useLive((signal) => Promise.all(clusters.map((cluster) => get('/history', { cluster }, signal))), [clusters.join()], 10_000);
   const sum = (lists) =>
     lists.reduce((sums, counts) => sums.map((soFar, index) => (soFar === null ? counts[index] : soFar + counts[index])));
-  return h(Loaded, { live }, (all) =>
+  return h(IfPermitted, { live }, (all) =>
     h(Chart, {
       format: rate,
       ...ratesOf('Events per second', all[0], sum(all.map((each) => each.published_events)), sum(all.map((each) => each.read_events))),
@@ -105,7 +105,7 @@ function trendOf(lag, rates) {
 }
 
 /** A group's rates of publishing and consuming, and charts of them and of its lag over the last hour. */
-export function GroupProgress({ group, hasBacklog }) {
+export function GroupProgress({ group, hasProblem }) {
   const query = { cluster: group.cluster, group: group.group };
   const live = useLive((signal) => get('/history', query, signal), [query.cluster, query.group], 10_000);
   return h(
@@ -114,6 +114,8 @@ export function GroupProgress({ group, hasBacklog }) {
     h(Loaded, { live }, (history) => {
       const { published_events: published, consumed_events: consumed } = history;
       const rates = recentRates(history);
+      // A group keeps up if it lacks no more than it consumes in the period of the rates.
+      const hasBacklog = group.lag > (hasProblem ? 0 : ((rates?.consumed ?? 0) * RATE_PERIOD_MS) / 1000);
       const noBacklog = group.lag === null ? '–' : h(Badge, { tone: 'good', text: group.lag > 0 ? 'Keeping up' : 'No backlog' });
       return [
         h(Stats, {

@@ -1,7 +1,8 @@
 /** Open transactions that block the readers of a topic. */
 
-import { getAll, pathOf, send } from './api.js';
+import { getAll, pathOf, sendDelete } from './api.js';
 import { useCommands } from './commands.js';
+import { planned } from './confirmation.js';
 import { msSince, time } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
@@ -20,9 +21,10 @@ export function OpenTransactions({ cluster, topic }) {
     text: 'Its events will be discarded in all topics. Its producer will be fenced and must be restarted.',
     submitLabel: 'Abort transaction',
     kind: 'danger',
-    perform: async () => {
-      await send('DELETE', pathOf('transaction', id), { query: { cluster } });
-    },
+    ...planned(
+      (guard) => sendDelete(pathOf('transaction', id), { cluster, ...guard }),
+      () => '',
+    ),
   });
   const open = (live.value?.transactions ?? []).filter(
     ({ since, partitions }) => msSince(since) > SHOWN_AFTER_MS && partitions.some((one) => one.topic === topic),

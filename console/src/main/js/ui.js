@@ -41,13 +41,12 @@ export function View({ title, status, actions, children }) {
  *   each tab is a pair of its last path segment (empty for the first tab) and its title
  */
 export function Tabs({ label, base, tabs, current }) {
-  return h(
-    'nav',
-    { class: 'tabs', 'aria-label': label },
-    tabs.map(([path, title]) =>
-      h('a', { key: path, href: link([...base, ...(path ? [path] : [])]), 'aria-current': path === current ? 'page' : undefined }, title),
-    ),
-  );
+  const linkTo = ([path, title]) =>
+    h('a', { key: path, href: link([...base, ...(path ? [path] : [])]), 'aria-current': path === current ? 'page' : undefined }, title);
+  return [
+    h('nav', { class: 'tabs', 'aria-label': label }, tabs.map(linkTo)),
+    !tabs.some(([path]) => path === current) && h('p', { class: 'empty' }, 'This tab does not exist, or is not available to you.'),
+  ];
 }
 
 /** A section of a view, with a heading. */
@@ -126,20 +125,31 @@ export function ErrorNotice({ problem, retry }) {
 }
 
 /**
- * Renders the result of `useLive`, including its loading and error states.
+ * Renders the result of `useLive`, including its loading and error states, and says if it is stale.
  *
- * @param {{live: {value: ?, problem: ?Error, isLoading: boolean, reload: function(): void}, children: function(?): ?}} properties
+ * @param {{live: {value: ?, loadedAt: ?number, problem: ?, isLoading: boolean, reload: function(): void}, children: function(?): ?}}
+ *   properties
  */
 export function Loaded({ live, children }) {
+  const { value, problem } = live;
+  if (problem?.status === 403) {
+    return h('p', { class: 'empty' }, 'Your permissions do not cover this.');
+  }
   return [
-    h(ErrorNotice, { problem: live.problem, retry: live.reload }),
-    live.value !== null ? children(live.value) : live.isLoading && h('p', { class: 'loading', role: 'status' }, 'Loading…'),
+    h(ErrorNotice, { problem, retry: live.reload }),
+    problem && value !== null && h('p', { class: 'hint stale' }, `Stale: what follows is from ${timeToSecond(live.loadedAt)}.`),
+    value !== null ? children(value) : live.isLoading && h('p', { class: 'loading', role: 'status' }, 'Loading…'),
   ];
 }
 
-/** Like `Loaded`, but shows a short hint instead of an error on 403. */
+/** Like `Loaded`, but says which role is missing on 403. */
 export function AdminOnly({ live, children }) {
   return live.problem?.status === 403 ? h('p', { class: 'empty' }, 'Administrator access is required.') : h(Loaded, { live }, children);
+}
+
+/** Like `Loaded`, for a part of a view that is left out if the user may not see it. */
+export function IfPermitted({ live, children }) {
+  return live.problem?.status !== 403 && h(Loaded, { live }, children);
 }
 
 /** A modal dialog. Escape closes it, and focus returns to the previously focused element. */
@@ -164,17 +174,18 @@ export function Dialog({ title, onClose, isWide, children }) {
       'header',
       { class: 'title' },
       h('h2', { id }, title),
-      h('button', { type: 'button', class: 'plain', 'aria-label': 'Close', onClick: () => element.current.close() }, '✕'),
+      h('button', { type: 'button', class: 'plain', 'aria-label': 'Close', onClick: onClose }, '✕'),
     ),
     children,
   );
 }
 
 /** A labelled input. `options` makes it a select, and `rows` a textarea. `isCompact` shows the label as a placeholder. */
-export function Field({ label, hint, error, isCompact, options, rows, value, onInput, ...rest }) {
+export function Field({ label, hint, error, isCompact, options, rows, value, onInput, inputRef, ...rest }) {
   const id = useId();
   const common = {
     id,
+    ref: inputRef,
     value,
     onInput: (event) => onInput(event.target.value),
     'aria-describedby': hint ? `${id}-hint` : undefined,
@@ -247,30 +258,24 @@ export function useFields(initial) {
 /**
  * A form with a submit button and an error message.
  *
- * @param {{submitLabel: string, run: function(boolean=): void, state: {isRunning: boolean, problem: ?}, isDisabled: (boolean|undefined),
- *   kind: (string|undefined), children: ?}} properties If the server requires `force`, a second button calls `run` with true
+ * @param {{submitLabel: string, run: function(): void, state: {isRunning: boolean, problem: ?}, isDisabled: (boolean|undefined),
+ *   kind: (string|undefined), children: ?}} properties
  */
 export function Form({ submitLabel, run, state, isDisabled, kind = '', children }) {
   const submit = (event) => {
     event.preventDefault();
-    run();
+    if (!state.isRunning) {
+      run();
+    }
   };
+  // A disabled button would lose the focus while it works.
+  const button = { type: 'submit', class: `main ${kind}`, disabled: isDisabled, 'aria-disabled': state.isRunning };
   return h(
     'form',
     { onSubmit: submit },
     children,
     h(ErrorNotice, { problem: state.problem }),
-    h(
-      'div',
-      { class: 'actions' },
-      state.problem?.document?.field === 'force' &&
-        h('button', { type: 'button', class: 'danger', disabled: isDisabled, onClick: () => run(true) }, 'Proceed and lose the jobs'),
-      h(
-        'button',
-        { type: 'submit', class: `main ${kind}`, disabled: isDisabled || state.isRunning },
-        state.isRunning ? 'Working…' : submitLabel,
-      ),
-    ),
+    h('div', { class: 'actions' }, h('button', button, state.isRunning ? 'Working…' : submitLabel)),
   );
 }
 

@@ -74,12 +74,21 @@ async function sendTest(webhook) {
 }
 
 function rotateCommand(webhook) {
+  const perform = async ({ secret }) => {
+    // After a lost response, a second rotation would revoke the secret that the endpoint still uses.
+    const present = await get(pathOf('webhook', webhook.name), { cluster: webhook.cluster });
+    if (present.secret !== webhook.secret) {
+      return 'The secret has already been rotated.';
+    }
+    await alter(webhook, secret ? { secret } : { new_secret: true });
+    return 'The secret was rotated.';
+  };
   return {
     title: 'Rotate the signing secret',
     text: 'For 24 hours, requests are signed with both the old and the new secret. The endpoint must switch within that time.',
     submitLabel: 'Rotate the secret',
     fields: [SECRET_FIELD],
-    perform: ({ secret }) => alter(webhook, secret ? { secret } : { new_secret: true }).then(() => 'The secret was rotated.'),
+    perform,
   };
 }
 

@@ -63,7 +63,7 @@ export function WebhookList({ cluster, topic }) {
       { label: 'Name or URL', value: search, onSearch: (text) => updateQuery({ search: text }) },
       counts.value && h(ConditionButtons, { ...counts.value, selected: condition }),
     ),
-    h(ErrorNotice, { problem: counts.problem }),
+    counts.problem?.status !== 403 && h(ErrorNotice, { problem: counts.problem }),
     h(PagedTable, {
       key: `${condition} ${search}`,
       label: 'Webhooks',

@@ -73,10 +73,13 @@ var WaitingMove;
  */
 var Replica;
 
+/** @typedef {{broker: number, state: string, lag: ?number}} */
+var ReplicaState;
+
 /**
  * @typedef {{partition: number, leader: ?number, replicas: !Array<number>, start_offset: number, end_offset: number,
  *   last_stable_offset: number, unavailable: (!Array<{first_offset: number, last_offset: number}>|undefined),
- *   replica_details: !Array<Replica>}}
+ *   replica_details: !Array<Replica>, replica_states: !Array<ReplicaState>}}
  */
 var Partition;
 
@@ -189,9 +192,15 @@ var AuditEntry;
 
 /**
  * @typedef {{code: (string|undefined), detail: (string|undefined), retriable: (boolean|undefined), reasons: (!Array<string>|undefined),
- *   status: (number|undefined), field: (string|undefined), end_offset: (number|undefined)}}
+ *   status: (number|undefined), field: (string|undefined), end_offset: (number|undefined), plan: (!Plan|undefined)}}
  */
 var ProblemDocument;
+
+/**
+ * @typedef {{cluster: ?string, consequences: !Array<{kind: string, message: string, needs_force: boolean}>, needs_force: boolean,
+ *   confirmation: string}}
+ */
+var Plan;
 
 /**
  * The combined fields of list responses and of several small responses.

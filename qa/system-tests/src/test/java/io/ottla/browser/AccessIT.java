@@ -133,13 +133,13 @@ class AccessIT {
     console.field("Name").fill("outbox");
     console.click("Create");
     assertThat(console.button("Publish")).isVisible();
-    createWebhook("internal");
+    createWebhook("internal", "outbox");
     console.click("Sign out");
     signIn(createToken("portal", "webhook:outbox@customer-* consume:outbox@*"));
 
     assertThat(console.text("visible only to those who manage")).isVisible();
     assertThat(console.button("Edit")).hasCount(0);
-    createWebhook("customer-1");
+    createWebhook("customer-1", "outbox");
     console.click("Pause customer-1");
     assertThat(console.status()).hasText("Paused");
   }
@@ -176,12 +176,12 @@ class AccessIT {
     console.open(view);
   }
 
-  private static void createWebhook(String name) {
+  private static void createWebhook(String name, String topic) {
     console.open("webhooks");
     console.click("Create a webhook");
     console.field("Name").fill(name);
     console.field("Endpoint URL").fill("https://127.0.0.1:1");
-    console.field("Topics").fill("outbox");
+    console.field("Topics").fill(topic);
     console.click("Create");
     assertThat(console.button("Send a test")).isVisible();
   }
@@ -240,5 +240,109 @@ class AccessIT {
 
     assertThat(console.text("Committed: 1 event")).isVisible();
     assertThat(console.link("Settings")).isVisible();
+  }
+
+  private static void createTopic(String name) {
+    console.open("topics");
+    console.click("Create a topic");
+    console.field("Name").fill(name);
+    console.click("Create");
+    assertThat(console.button("Publish")).isVisible();
+  }
+
+  /** Opens each page of the menu, none of which may show an error. */
+  private static void assertNoPageFails() {
+    for (String section :
+        List.of(
+            "Overview",
+            "Cluster",
+            "Topics",
+            "Groups",
+            "Queues",
+            "Schedules",
+            "Webhooks",
+            "Schemas",
+            "Backups",
+            "Access")) {
+      Locator link = console.field("Main navigation").getByText(section);
+      link.click();
+      assertThat(link).hasAttribute("aria-current", "page");
+      assertThat(console.page().locator(".loading")).hasCount(0);
+      assertThat(console.page().locator(".notice.error").allTextContents()).as(section).isEmpty();
+    }
+  }
+
+  @Test
+  void readGrantLeadsToItsTopicWithoutErrors() throws Exception {
+    createTopic("visible");
+    console.click("Publish");
+    createTopic("hidden");
+
+    switchUser("reader", "read:visible", "");
+
+    assertNoPageFails();
+    console.open("");
+    assertThat(console.link("visible")).isVisible();
+    console.checkAppearance("overview-narrow-token");
+    console.open("topics");
+    assertThat(console.rows("Topics")).hasCount(1);
+    console.link("visible").click();
+    assertThat(console.rows("Events, newest first")).hasCount(1);
+    assertThat(console.page().getByRole(AriaRole.ALERT)).hasCount(0);
+  }
+
+  @Test
+  void narrowGrantsLeadToTheirQueuesAndWebhooks() throws Exception {
+    createTopic("tasks");
+    switchUser("team", "consume:tasks@team-* webhook:tasks@hook-*", "queues");
+    console.click("Create a queue");
+    console.field("Name").fill("team-a");
+    console.field("Topics").fill("tasks");
+    console.click("Create");
+    assertThat(console.text("Nothing is waiting for its first attempt.")).isVisible();
+    assertThat(console.page().getByRole(AriaRole.ALERT)).hasCount(0);
+    createWebhook("hook-a", "tasks");
+    assertThat(console.text("No attempts in the log")).isVisible();
+    assertThat(console.page().getByRole(AriaRole.ALERT)).hasCount(0);
+
+    assertNoPageFails();
+
+    console.open("queues");
+    assertThat(console.rows("Queues")).containsText("team-a");
+    console.open("webhooks");
+    assertThat(console.rows("Webhooks")).containsText("hook-a");
+  }
+
+  @Test
+  void lastAdministratorIsWarnedBeforeRevokingTheirToken() {
+    console.open("access");
+
+    console.click("Revoke boss");
+
+    assertThat(console.plan()).containsText("admin");
+    console.click("Close");
+  }
+
+  @Test
+  void grantsMayBeSeparatedByCommas() {
+    console.open("access");
+    console.click("Create a token");
+    console.field("Name").fill("commas");
+
+    console.field("Grants").fill("produce:a, consume:b");
+    console.click("Create");
+
+    assertThat(console.button("Copy the token")).isVisible();
+    console.click("Close");
+    assertThat(console.rows("Tokens").filter(withText("commas"))).not().containsText(",,");
+  }
+
+  @Test
+  void tokenInCurlyQuotesIsNotBlamedOnTheServer() {
+    console.click("Sign out");
+
+    console.field("Token").fill("“" + adminToken + "”");
+
+    assertThat(console.page().getByRole(AriaRole.ALERT)).containsText("without quotes");
   }
 }

@@ -40,7 +40,7 @@ class AppearanceIT {
       new TreeMap<>(
           Map.ofEntries(
               Map.entry("", "rejects new events"),
-              Map.entry("cluster", "follows"),
+              Map.entry("cluster", "in sync"),
               Map.entry("cluster/c1", "Events per second"),
               Map.entry("disks", "Journals"),
               Map.entry("topics", "quakes"),
@@ -67,7 +67,7 @@ class AppearanceIT {
               Map.entry("incoming/c1/sensors", "invalid_signature"),
               Map.entry("schemas", "quakes-value"),
               Map.entry("schema/c1/quakes-value", "Delete this subject"),
-              Map.entry("topic/c1/quakes/schema", "No rejected values."),
+              Map.entry("topic/c1/quakes/schema", "No values were rejected"),
               Map.entry("access", "Authentication is off."),
               Map.entry("consumers", "readers"),
               Map.entry("producers", "web-1"),

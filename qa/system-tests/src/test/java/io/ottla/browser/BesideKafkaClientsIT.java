@@ -1,5 +1,6 @@
 package io.ottla.browser;
 
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -272,5 +273,22 @@ class BesideKafkaClientsIT {
         cli.loadClass("io.ottla.cli.Main")
             .getMethod("run", type, String[].class)
             .invoke(null, terminal, line.split(" ", -1));
+  }
+
+  @Test
+  void kafkasConsumersAreListedUnderGroupsWithTheirPartitions() {
+    for (String group : List.of("classic", "consumer")) {
+      console.open("groups");
+      console.link(group).click();
+
+      assertThat(console.rows("Members")).containsText(Pattern.compile("Active.*orders 0"));
+      assertThat(console.rows("Partitions")).containsText(new String[] {"orders"});
+      console.click("Reset offsets");
+      assertThat(console.dialog()).containsText("Stop 1 active member first");
+      console.click("Close");
+    }
+    console.open("consumers");
+    assertThat(console.rows("Consumers").locator("[data-label=client]"))
+        .containsText(new String[] {"Kafka", "Kafka"});
   }
 }

@@ -19,6 +19,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -206,6 +207,29 @@ final class ConsoleExtension
   /** Creates a topic with one partition in the cluster {@code c1}. */
   void createTopic(String name) throws IOException, InterruptedException {
     post("/topic", "{'cluster':'c1','name':'%s','partitions':1}".formatted(name), 201);
+  }
+
+  /** Publishes one event, which is written as in {@link #post}, several times. */
+  void publish(String topic, int count, String event) throws IOException, InterruptedException {
+    String events = String.join(",", Collections.nCopies(count, event));
+    post("/events?cluster=c1&topic=" + topic, "[" + events + "]", 201);
+  }
+
+  /** Lets the server receive the page's next request to a URL pattern, and drops the response. */
+  void loseNextResponse(String url) {
+    allowFailedRequests();
+    page.route(
+        url,
+        route -> {
+          route.fetch();
+          route.abort();
+        },
+        new Page.RouteOptions().setTimes(1));
+  }
+
+  /** Locates the server's plan in a confirmation. */
+  Locator plan() {
+    return field("Consequences");
   }
 
   /** Returns an axe-core check of the current page with all rules. */

@@ -9,6 +9,7 @@ import com.microsoft.playwright.options.ColorScheme;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -34,7 +35,7 @@ class ErasurePageIT {
     console.link("All events of this key").click();
 
     assertThat(console.rows(EVENTS_TABLE)).hasCount(2);
-    assertThat(console.page().url()).endsWith("people?key_of=0-0");
+    assertThat(console.page().url()).matches(".*people\\?key_of=0-0\\.[-0-9a-f]+");
     checkAppearance("key-events");
 
     console.click("Erase this key");
@@ -63,12 +64,15 @@ class ErasurePageIT {
     console.click("Delete events");
     console.field("Which events").selectOption("The oldest half");
     console.field("Type visits to confirm").fill("visits");
+    assertThat(console.plan()).containsText(Pattern.compile("Partition 1: [^.]*2 unfinished jobs"));
+    checkAppearance("dialog-delete-oldest");
 
+    console.loseNextResponse("**/events?*partition=1*confirm=*");
+    console.click("Delete these events");
+    assertThat(console.dialog()).containsText("Stopped at partition 1, after deleting 2 events");
+    console.click("Check again");
     console.click("Delete these events");
 
-    assertThat(console.dialog()).containsText("Stopped at partition 1, after deleting 2 events");
-    checkAppearance("dialog-delete-oldest");
-    console.click("Proceed and lose the jobs");
     assertThat(console.text("Deleted 4 events of visits.")).isVisible();
     assertThat(console.api().get("/topic/visits").body().path("partition_details").values())
         .extracting(partition -> partition.path("start_offset").asLong())
@@ -77,7 +81,7 @@ class ErasurePageIT {
   }
 
   @Test
-  void erasureOfUnfinishedJobsNeedsASecondConfirmation() throws IOException, InterruptedException {
+  void erasureNamesTheUnfinishedJobsThatItCancels() throws IOException, InterruptedException {
     console.allowFailedRequests();
     console.createTopic("signups");
     console.post("/queue", "{'name':'signup-mails','topics':['signups']}", 201);
@@ -85,13 +89,13 @@ class ErasurePageIT {
     console.open("topic/c1/signups/erasures");
     console.click("Erase a key");
     console.field("Key to erase").fill("ada");
-    console.field("Type signups to confirm").fill("signups");
 
-    console.click("Erase events");
+    console.click("Count the events");
 
-    assertThat(console.dialog()).containsText("data_loss_not_allowed");
+    assertThat(console.plan()).containsText("1 unfinished job");
     checkAppearance("dialog-erase");
-    console.click("Proceed and lose the jobs");
+    console.field("Type signups to confirm").fill("signups");
+    console.click("Erase events");
     assertThat(console.rows("Erasures")).containsText("Completed");
     Locator cancelledJobs = console.rows("Erasures").locator("td").nth(4);
     assertThat(cancelledJobs).hasText("1");

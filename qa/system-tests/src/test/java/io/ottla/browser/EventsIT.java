@@ -202,9 +202,12 @@ class EventsIT {
     assertThat(console.text("Committed: 1 event")).isVisible();
     JsonNode events = console.api().get("/search?topic=same").expect(200).required("events");
     assertThat(events).hasSize(2);
-    for (String field : List.of("header_list", "value_base64")) {
-      assertThat(events.get(0).required(field)).isEqualTo(events.get(1).required(field));
-    }
+    List<JsonNode> headers = List.copyOf(events.get(0).required("header_list").values());
+    assertThat(headers.subList(0, headers.size() - 1))
+        .containsExactlyElementsOf(events.get(1).required("header_list"));
+    assertThat(headers.getLast().required("name").asString()).isEqualTo("ottla-id");
+    assertThat(events.get(0).required("value_base64"))
+        .isEqualTo(events.get(1).required("value_base64"));
   }
 
   @Test
@@ -213,12 +216,12 @@ class EventsIT {
     console.open("topic/c1/tail?tail=true");
     assertThat(console.text("Live.")).isVisible();
     publish("tail", "\"value\":0");
-    assertThat(console.text("1 events received, none missing")).isVisible();
+    assertThat(console.text("1 event received, none missing")).isVisible();
     console.click("Pause");
     for (int i = 1; i <= 20; i++) {
       publish("tail", "\"value\":" + i);
     }
-    assertThat(console.text("1 events received, none missing")).isVisible();
+    assertThat(console.text("1 event received, none missing")).isVisible();
 
     console.click("Resume");
 
@@ -254,7 +257,7 @@ class EventsIT {
 
       publish("tabs", "\"value\":1");
 
-      tabs.forEach(tab -> assertThat(tab.getByText("1 events received, none")).isVisible());
+      tabs.forEach(tab -> assertThat(tab.getByText("1 event received, none")).isVisible());
     } finally {
       tabs.forEach(Page::close);
     }
@@ -429,7 +432,7 @@ class EventsIT {
     try (Page otherPage = console.page().context().newPage()) {
       otherPage.navigate(link);
 
-      assertThat(link).endsWith("/topic/c1/linked?event=1-0");
+      assertThat(link).contains("/topic/c1/linked?event=1-0.");
       assertThat(otherPage.locator("dialog")).containsText("o-77");
       otherPage.navigate(link.replace("=1-0", "=1-1"));
       assertThat(otherPage.locator("dialog")).containsText("There is no event at this offset.");

@@ -123,9 +123,9 @@ class EverydayTasksIT {
     assertThat(console.button("Preview")).isDisabled();
     console.field("Partition").selectOption("2");
     console.click("Preview");
-    assertThat(console.dialog()).containsText("and 1 will be skipped");
+    assertThat(console.dialog()).containsText("would skip 1 event");
     console.field("New offset of partition 2").fill("4");
-    assertThat(console.dialog()).containsText("and 2 will be skipped");
+    assertThat(console.dialog()).containsText("would skip 2 events");
 
     console.click("Apply reset");
 
@@ -140,7 +140,7 @@ class EverydayTasksIT {
     console.click("Reset offsets");
     console.field("Reset to").selectOption("latest");
     console.click("Preview");
-    assertThat(console.dialog()).containsText("and 3 will be skipped");
+    assertThat(console.dialog()).containsText("would skip 3 events");
     commitOffsets("raced", 1);
 
     console.click("Apply reset");

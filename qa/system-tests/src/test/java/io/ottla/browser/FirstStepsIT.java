@@ -49,7 +49,7 @@ class FirstStepsIT {
     console.allowFailedRequests(); // alert polling may race with the deletion
     console.open("cluster/mine");
     console.click("Delete this cluster");
-    assertThat(console.dialog()).containsText("All topics of the cluster, their events");
+    assertThat(console.dialog()).containsText("all its topics and groups");
     console.field("Type mine to confirm").fill("mine");
     console.click("Delete cluster");
     assertThat(console.text("Overview").nth(1)).isVisible();
@@ -141,7 +141,8 @@ class FirstStepsIT {
       adminPage.navigate(console.server().url() + "/#/cluster/mine");
       for (int broker = 1; broker <= 3; broker++) {
         click(adminPage, "Stop broker " + broker);
-        click(adminPage, broker == 2 ? "Stop" : "Crash");
+        adminPage.getByLabel("How").selectOption(broker == 2 ? "clean" : "crash");
+        click(adminPage, "Stop");
         assertThat(button(adminPage, "Start broker " + broker)).isVisible();
         int receivedBefore = receivedCount();
         console.page().waitForCondition(() -> receivedCount() > receivedBefore + 20);

@@ -96,10 +96,10 @@ class IncidentsIT {
 
   private static void runAllRetries() {
     console.click("Run all");
-    assertThat(console.dialog()).containsText(Incidents.RETRIES + " jobs will be delivered");
+    assertThat(console.dialog()).containsText(Incidents.RETRIES + " jobs of ");
     inspect("retries-dialog");
     console.click("Run them now");
-    assertThat(console.text("Started " + Incidents.RETRIES + " jobs.")).isVisible();
+    assertThat(console.text("Rescheduled " + Incidents.RETRIES + " jobs.")).isVisible();
   }
 
   @Test
@@ -122,7 +122,7 @@ class IncidentsIT {
     inspect("dead-letters-selector");
     console.click("Apply");
     console.click("Redrive selected");
-    assertThat(console.dialog()).containsText("3 dead letters will be delivered again.");
+    assertThat(console.dialog()).containsText("would redrive 3 dead letters");
     inspect("dead-letters-dialog");
     console.click("Redrive now");
     assertThat(Incidents.work(console.api(), "mails", 3))
@@ -131,7 +131,7 @@ class IncidentsIT {
     console.click("Show all");
     assertThat(console.rows("Dead jobs")).hasCount(2);
     console.click("Discard all");
-    assertThat(console.dialog()).containsText("2 dead letters will not be redelivered.");
+    assertThat(console.dialog()).containsText("2 dead letters of ");
     console.click("Discard permanently");
     assertThat(console.text("Discarded 2 dead letters.")).isVisible();
     assertNoProblems();
@@ -171,6 +171,8 @@ class IncidentsIT {
     console.field("No size limit").uncheck();
     console.field("Retention in bytes per partition").fill("1000000");
     console.click("Save");
+    console.field("Type " + Incidents.LARGE_TOPIC + " to confirm").fill(Incidents.LARGE_TOPIC);
+    console.click("Save anyway");
     assertThat(console.text("The limit deletes only whole segments")).isVisible();
     inspect("full-disk-size-limit");
     console.page().goBack();

@@ -7,6 +7,7 @@ import com.microsoft.playwright.Keyboard;
 import com.microsoft.playwright.Locator;
 import io.ottla.testkit.Api;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -140,5 +141,43 @@ class KeyboardIT {
 
     tabTo(console.button("Create a topic"));
     assertThat(console.page()).hasURL(console.server().url() + "/#/topics");
+  }
+
+  @Test
+  void backClosesAnEventAndStaysInItsTopic() {
+    console.open("topics");
+    console.link("quakes").click();
+    console.rows("Events, newest first").first().click();
+    assertThat(console.dialog()).isVisible();
+
+    console.page().goBack();
+
+    assertThat(console.dialog()).hasCount(0);
+    assertThat(console.page().locator("h1")).hasText("quakes");
+  }
+
+  @Test
+  void focusStaysNearARowThatItsActionRemoves() throws IOException, InterruptedException {
+    QueuePageIT.createWithDeadLetters(console.api(), "focused", "broken");
+    console.open("queue/c1/focused/dead");
+
+    console.button("Redrive").first().press("Enter");
+
+    assertThat(console.rows("Dead jobs")).hasCount(3);
+    assertThat(console.page().locator("table[aria-label='Dead jobs'] :focus")).hasCount(1);
+  }
+
+  @Test
+  void focusStaysOnTheChoiceOfASubjectsVersion() throws IOException, InterruptedException {
+    for (String type : List.of("int", "long")) {
+      console.post(
+          "/registry/c1/subjects/widened/versions", "{'schema':'\\'" + type + "\\''}", 200);
+    }
+    console.open("schema/c1/widened");
+
+    console.field("Version").press("ArrowUp");
+
+    assertThat(console.page().locator("pre.diff")).hasText("\"int\"");
+    assertThat(console.field("Version")).isFocused();
   }
 }

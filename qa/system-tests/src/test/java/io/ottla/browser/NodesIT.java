@@ -66,6 +66,32 @@ class NodesIT {
 
   @Test
   @Order(2)
+  void replicasOfAKilledNodeAreOfflineUntilItHasCaughtUp() throws Exception {
+    console.allowFailedRequests();
+    await()
+        .until(
+            () -> console.api().post("/topic", Api.object().put("name", "spread")).status() == 201);
+    console.open("cluster/c1");
+    Locator states = console.page().locator("article li:has-text('spread') .state");
+    assertThat(states.filter(new Locator.FilterOptions().setHasText("offline"))).hasCount(1);
+    console.publish("spread", 300, "{'value':1}");
+    console.checkAppearance("cluster-nodes");
+
+    nodes.restart(3);
+
+    assertThat(
+            console
+                .page()
+                .locator("article li:has-text('spread') :is(.leader, .in_sync) .partition"))
+        .hasCount(9);
+    console.open("topic/c1/spread/partitions");
+    assertThat(console.rows("Partitions").locator(".badge:has-text('in sync')")).hasCount(6);
+    console.checkAppearance("partitions-nodes");
+    console.open("");
+  }
+
+  @Test
+  @Order(3)
   void operatorRecoversLostQuorum() throws IOException, InterruptedException {
     console.allowFailedRequests();
     if (!nodes.isRunning(3)) {

@@ -55,25 +55,26 @@ class OperatingIT {
     console.allowFailedRequests(); // requests may fail during leader changes
     createTopic("reelected");
     console.open("cluster/c1");
-    assertThat(topicOnBroker(1, "reelected").locator(".leads")).hasCount(1);
-    assertThat(topicOnBroker(1, "reelected").locator(".follows")).hasCount(2);
+    assertThat(topicOnBroker(1, "reelected").locator(".leader .partition")).hasCount(1);
+    assertThat(topicOnBroker(1, "reelected").locator(".in_sync .partition")).hasCount(2);
 
     console.click("Stop broker 1");
-    console.click("Crash");
+    console.field("How").selectOption("crash");
+    console.click("Stop");
 
     assertThat(console.button("Start broker 1")).isVisible();
-    assertThat(topicOnBroker(1, "reelected").locator(".leads")).hasCount(0);
+    assertThat(topicOnBroker(1, "reelected").locator(".leader .partition")).hasCount(0);
     assertThat(
             topicOnBroker(2, "reelected")
-                .locator(".leads")
-                .or(topicOnBroker(3, "reelected").locator(".leads")))
+                .locator(".leader .partition")
+                .or(topicOnBroker(3, "reelected").locator(".leader .partition")))
         .hasCount(3);
     publish("reelected", 3);
     console.open("topic/c1/reelected/partitions");
-    assertThat(console.page().getByTitle("broker 1: offline")).hasCount(3);
+    assertThat(console.page().getByText("1: offline")).hasCount(3);
     console.open("cluster/c1");
     console.click("Start broker 1");
-    assertThat(topicOnBroker(1, "reelected").locator(".leads")).hasCount(1);
+    assertThat(topicOnBroker(1, "reelected").locator(".leader .partition")).hasCount(1);
   }
 
   @Test
@@ -154,7 +155,7 @@ class OperatingIT {
       console.page().locator("dialog input").fill(value);
     }
     console.click("Preview");
-    assertThat(console.text("will be read again")).isVisible();
+    assertThat(console.plan()).isVisible();
     console.click("Apply reset");
     assertThat(console.page().locator("dialog")).hasCount(0);
   }
@@ -221,7 +222,12 @@ class OperatingIT {
 
   private static void controlBroker(int broker, String action)
       throws IOException, InterruptedException {
-    console.api().post("/cluster/c1/brokers/" + broker + "/" + action, Api.object()).expect(200);
+    console
+        .api()
+        .post(
+            "/cluster/c1/brokers/" + broker + "/" + action,
+            action.equals("stop") ? Api.object().put("force", true) : Api.object())
+        .expect(200);
   }
 
   @Test
@@ -237,6 +243,8 @@ class OperatingIT {
     console.field("Retention in hours").fill("1.5");
     console.field("Kafka settings").fill("segment.ms=60000");
     console.click("Save");
+    console.field("Type life to confirm").fill("life");
+    console.click("Save anyway");
     assertThat(console.text("90 minutes")).isVisible();
     JsonNode topic = console.api().get("/topic/life").expect(200);
     assertThat(topic.required("partitions").asInt()).isEqualTo(4);
@@ -318,7 +326,7 @@ class OperatingIT {
     console.field("Partition").selectOption("all");
     console.field("Number of events").fill("-2");
     console.click("Preview");
-    assertThat(console.text("6 events will be read again, and 0 will be skipped.")).isVisible();
+    assertThat(console.plan()).containsText("6 events");
     console.click("Apply reset");
 
     assertThat(console.stat("Lag")).hasText("12 events");

@@ -66,9 +66,9 @@ class QueuePageIT {
 
     assertThat(console.rows("Retrying jobs")).hasCount(3);
     console.click("Run all");
-    assertThat(console.dialog()).containsText("3 jobs will be delivered");
+    assertThat(console.plan()).containsText("3 ");
     console.click("Run them now");
-    assertThat(console.text("Started 3 jobs.")).isVisible();
+    assertThat(console.text("Rescheduled 3 jobs.")).isVisible();
     for (String reason : List.of("gateway down", "gateway down", "card declined")) {
       settleNext("charge", "reject", reason);
     }
@@ -78,7 +78,7 @@ class QueuePageIT {
     assertThat(console.rows("Dead jobs")).hasCount(2);
     assertThat(console.axe().analyze().getViolations()).isEmpty();
     console.click("Redrive selected");
-    assertThat(console.dialog()).containsText("2 dead letters will be delivered again.");
+    assertThat(console.plan()).containsText("2 dead letters");
     console.click("Redrive now");
     console.click("Show all");
 
@@ -144,12 +144,12 @@ class QueuePageIT {
     }
     console.open("queue/c1/refund/dead?key=other");
 
-    console.click("Select these and 1 more");
+    console.button("Select these").first().click();
+    assertThat(console.text("includes 1 dead letter with a longer error")).isVisible();
 
     assertThat(console.rows("Dead jobs")).hasCount(3);
     console.click("Discard selected");
-    assertThat(console.dialog()).containsText("3 dead letters will not be redelivered.");
-    assertThat(console.dialog()).containsText("Any that match by the time you confirm");
+    assertThat(console.plan()).containsText("3 dead letters");
     console.click("Discard permanently");
     assertThat(console.text("Discarded 3 dead letters.")).isVisible();
   }
@@ -176,8 +176,8 @@ class QueuePageIT {
     console.click("Edit");
     console.field("Filter").fill("value.total > 50");
     console.click("Save");
-    assertThat(console.text("would remove 1 unfinished job")).isVisible();
-    console.click("Proceed and lose the jobs");
+    assertThat(console.plan()).containsText("1 unfinished job");
+    console.click("Save anyway");
 
     assertThat(console.text("The settings were saved.")).isVisible();
   }
@@ -200,6 +200,7 @@ class QueuePageIT {
     console.click("Resend a time range");
     console.field("Since").fill("2020-01-01T00:00");
     console.field("Skipped by").fill("value.totl > 5");
+    console.click("Count the events");
     console.click("Resend events");
 
     assertThat(console.text("1 event will be sent again.")).isVisible();
@@ -261,10 +262,11 @@ class QueuePageIT {
     assertThat(queue.required("filter").isNull()).isTrue();
     assertThat(queue.required("time_limit_ms").asInt()).isEqualTo(90_000);
     console.link("Settings").click();
-    console.deleteResource("queue", "strong");
-    assertThat(console.dialog()).containsText("unfinished jobs and 0 dead letters of strong");
+    console.click("Delete this queue");
+    assertThat(console.plan()).containsText("unfinished jobs of strong");
     console.api().get("/queue/strong").expect(200);
-    console.click("Proceed and lose the jobs");
+    console.field("Type strong to confirm").fill("strong");
+    console.click("Delete queue");
     assertThat(console.button("Create a queue")).isVisible();
     console.api().get("/queue/strong").expect(404);
   }
@@ -275,8 +277,8 @@ class QueuePageIT {
     console.post("/queue", "{'name':'remind','topics':['reminders']}", 201);
     console.post("/events?topic=reminders", "{'id':'trial-7','value':1,'delay_ms':259200000}", 201);
     console.open("topic/c1/reminders/settings");
-    console.deleteResource("topic", "reminders");
-    assertThat(console.dialog()).containsText("1 unfinished job and 0 dead letters of remind");
+    console.click("Delete this topic");
+    assertThat(console.plan()).containsText("1 unfinished job of remind");
     console.open("queue/c1/remind/scheduled?utc=true");
     assertThat(console.rows("Scheduled jobs")).containsText("in 3 days");
     LocalDate day = LocalDate.now(ZoneOffset.UTC).plusDays(2);
@@ -316,7 +318,7 @@ class QueuePageIT {
 
     console.problem("Queue \"sync\" has 1 retrying job").click();
     console.link("Blocked 1").click();
-    console.click("syncs 0 / 0");
+    console.rows("Blocked keys").getByText("syncs 0 / 0").click();
     assertThat(console.field("History")).containsText("revoked");
     console.click("Close");
     console.click("Clear key");

@@ -34,7 +34,10 @@ class SchedulePageIT {
     assertThat(console.status()).hasText("Active");
     // The browser is in Kolkata.
     assertThat(console.property("Next times"))
-        .hasText(Pattern.compile("^(\\d{4}-02-29 07:00:00 in \\S+ \\D+){3}In local time\\.$"));
+        .hasText(
+            Pattern.compile(
+                "^(\\d{4}-02-29 07:00:00 in \\S+ \\D+){3}In Asia/\\w+\\. The cron expression is in"
+                    + " .+\\.$"));
     assertThat(console.property("Last event")).hasText("None");
 
     console.click("Run now");

@@ -6,14 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests managing outgoing and incoming webhooks from the console. */
 class WebhookPageIT {
@@ -90,6 +97,8 @@ class WebhookPageIT {
     assertThat(console.stat("Delivered")).hasText("2");
     console.click("Resend a time range");
     console.field("Since").fill("2020-01-01T00:00");
+    console.click("Count the events");
+    assertThat(console.plan()).containsText("1 ");
     console.click("Resend events");
     assertThat(console.text("1 event will be sent again.")).isVisible();
     assertThat(console.stat("Success rate")).hasText("100% of 3 attempts");
@@ -203,5 +212,54 @@ class WebhookPageIT {
     assertThat(console.text("Old secret expires")).isVisible();
     console.deleteResource("incoming webhook", "repository");
     assertThat(console.text("No incoming webhooks yet.")).isVisible();
+  }
+
+  @Test
+  void endpointWithAPrivateCaIsTrustedOnceItsCertificateIsEntered(@TempDir Path directory)
+      throws Exception {
+    String certificate =
+        console.runInShell(
+            """
+            cd '%s'
+            keytool() { '%s/bin/keytool' "$@" -keystore keys.p12 -storepass secret -alias endpoint; }
+            keytool -genkeypair -keyalg EC -dname CN=endpoint -ext san=ip:127.0.0.1
+            keytool -exportcert -rfc
+            """
+                .formatted(directory, System.getProperty("java.home")));
+    HttpsServer secure = startWithTls(directory.resolve("keys.p12"), "secret".toCharArray());
+    try {
+      console.createTopic("private");
+      String url = "https://127.0.0.1:" + secure.getAddress().getPort() + "/200";
+      console.post(
+          "/webhook",
+          "{'name':'private','topics':['private'],'restricted':false,'url':'%s'}".formatted(url),
+          201);
+      console.open("webhook/c1/private/settings");
+      console.click("Send a test");
+      assertThat(console.text("The test failed")).containsText("certificate");
+
+      console.click("Edit");
+      console.text("Advanced settings").click();
+      console.field("CA certificate").fill(certificate);
+      console.click("Save");
+      assertThat(console.property("Trusted CA")).hasText("A private certificate authority");
+      console.click("Send a test");
+
+      assertThat(console.text("The test succeeded")).isVisible();
+    } finally {
+      secure.stop(0);
+    }
+  }
+
+  private static HttpsServer startWithTls(Path keyStore, char[] password) throws Exception {
+    var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keys.init(KeyStore.getInstance(keyStore.toFile(), password), password);
+    SSLContext tls = SSLContext.getInstance("TLS");
+    tls.init(keys.getKeyManagers(), null, null);
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    HttpsServer server = HttpsServer.create(address, 0, "/", WebhookPageIT::respond);
+    server.setHttpsConfigurator(new HttpsConfigurator(tls));
+    server.start();
+    return server;
   }
 }
