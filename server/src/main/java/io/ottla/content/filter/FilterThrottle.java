@@ -3,6 +3,7 @@ package io.ottla.content.filter;
 import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +20,11 @@ import org.jspecify.annotations.Nullable;
 public final class FilterThrottle {
   static final int MAX_PROCESSORS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
+  /** How long a permit is held at a time. */
+  public static final Duration TIME_SLICE = Duration.ofMillis(2);
+
   private static final FairPermits PERMITS = new FairPermits(MAX_PROCESSORS);
-  private static final long TIME_SLICE_NANOS = Duration.ofMillis(2).toNanos();
+  private static final long TIME_SLICE_NANOS = TIME_SLICE.toNanos();
   private static final int UNTHROTTLED_BYTES = 16 * 1024;
 
   /** Added to the size of each event, so that at most 32 evaluations need no permit. */
@@ -78,6 +82,11 @@ public final class FilterThrottle {
       permit = null;
       DecodingMemory.releaseBeforeWaiting(null);
     }
+  }
+
+  /** Returns a further permit for one time slice, unless all are taken or awaited. */
+  public static Optional<FairPermits.Permit> tryAcquireFree() {
+    return PERMITS.tryAcquire(Duration.ZERO);
   }
 
   /** Lets other requests run even if there is only one carrier thread. */

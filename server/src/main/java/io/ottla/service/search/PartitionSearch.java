@@ -6,6 +6,7 @@ import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.service.fetch.reader.FilteredScan;
+import io.ottla.service.fetch.reader.Lookahead;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
@@ -452,13 +453,15 @@ final class PartitionSearch {
    */
   private Set<Long> selectOffsets(BatchPart part) throws IOException {
     Set<Long> selected = new HashSet<>();
+    List<StoredRecord> records = part.records().reversed();
     scan.resume(source.topicId());
-    try {
-      for (StoredRecord record : part.records().reversed()) {
+    try (Lookahead lookahead = scan.lookAhead(records, 0)) {
+      for (int i = 0; i < records.size(); i++) {
+        StoredRecord record = records.get(i);
         if (record.offset() < startOffset || record.offset() >= nextOffset) {
           continue;
         }
-        if (scan.selects(record, decoder)) {
+        if (!scan.trySkip(lookahead, i, record) && scan.selects(record, decoder)) {
           selected.add(record.offset());
         }
         if (scan.isLimitReached()) {

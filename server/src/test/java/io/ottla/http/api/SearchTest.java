@@ -7,6 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -109,6 +111,36 @@ class SearchTest {
             seconds == null
                 ? List.of()
                 : List.of(seconds.split(" ")).stream().map(Integer::valueOf).toList());
+  }
+
+  /** With four or more processors, helpers evaluate a part of these events. */
+  @Test
+  void aLongScanFindsEveryMatchAndCountsEveryError() {
+    api.post("/topic", "{\"name\":\"long\",\"partitions\":1}").ok(201);
+    String values =
+        IntStream.range(0, 50_000)
+            .mapToObj(n -> "{\"n\":" + (n % 5_000 == 1 ? "\"text\"" : n % 1_000) + "}")
+            .collect(Collectors.joining(",", "[", "]"));
+    api.post("/events?topic=long&items=value", values).ok(201);
+    String query = "topic=long&filter=" + urlEncode("value.n > 998");
+    List<Integer> matches = IntStream.range(0, 50).mapToObj(n -> 1_000 * n + 999).toList();
+
+    for (String route : List.of("/search?", "/events?partition=all&")) {
+      List<Integer> offsets = new ArrayList<>();
+      int errors = 0;
+      String cursor = "";
+      do {
+        JsonNode page = api.get(route + query + cursor).ok(200);
+        page.get("events").forEach(event -> offsets.add(event.get("offset").asInt()));
+        errors += page.path("filter_errors").asInt(0);
+        JsonNode next =
+            page.path(page.path("scan_limit_reached").asBoolean(false) ? "cursor" : "next_cursor");
+        cursor = next.isString() ? "&cursor=" + next.asString() : "";
+      } while (!cursor.isEmpty());
+
+      assertThat(offsets).containsExactlyInAnyOrderElementsOf(matches);
+      assertThat(errors).isEqualTo(10);
+    }
   }
 
   @Test

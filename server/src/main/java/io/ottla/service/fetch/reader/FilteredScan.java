@@ -7,21 +7,25 @@ import io.ottla.cluster.api.KeyIndex;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.filter.EventContent;
+import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
+import io.ottla.content.schema.ConversionLimits;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.index.IndexQuery;
 import io.ottla.storage.index.IndexQuery.Field;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies a filter to the events that are read for one response, and limits that work. Not
@@ -34,6 +38,9 @@ import java.util.stream.Collectors;
  */
 public final class FilteredScan {
   private static final long MAX_SKIPPED_BYTES = 16 * 1024 * 1024;
+
+  /** A scan that has skipped less may end soon, so that looking ahead would be wasted. */
+  private static final long MIN_SKIPPED_BYTES_TO_LOOK_AHEAD = 64 * 1024;
 
   private final FilteredScans shared;
   private final ReadFilter filter;
@@ -143,6 +150,44 @@ public final class FilteredScan {
   public boolean selects(StoredRecord stored, ValueDecoder decoder) throws LeaderCallException {
     beforeEvaluating(stored);
     return decoder.decodeForFilter(stored, usesKey, usesValue, this::matches);
+  }
+
+  /**
+   * Lets idle processors help with the records from an index on. May block for the scan's own.
+   *
+   * @return null if that is not worthwhile, or if the records may belong to other end users
+   */
+  public @Nullable Lookahead lookAhead(List<StoredRecord> records, int from) {
+    Filter requested = filter.requested().orElse(null);
+    if (requested == null
+        || filter.granted().isPresent()
+        || skippedBytes < MIN_SKIPPED_BYTES_TO_LOOK_AHEAD
+        || records.size() - from < 2 * Lookahead.RECORDS_PER_HELPER) {
+      return null;
+    }
+    beforeEvaluating(records.get(from));
+    String topicName = topic;
+    var lookahead =
+        new Lookahead(records, from, record -> cannotMatch(requested, topicName, record));
+    lookahead.start(FilterThrottle::tryAcquireFree, FilterThrottle.TIME_SLICE);
+    return lookahead;
+  }
+
+  /** Judges only records that need neither a schema nor a reservation of memory. */
+  private static boolean cannotMatch(Filter requested, String topic, StoredRecord record) {
+    return !ValueDecoder.hasFramedPart(record)
+        && RecordCollector.sizeBytes(record) <= ConversionLimits.SMALL_RESULT_BYTES
+        && requested.evaluate(new EventContent(topic, record)) == Verdict.NO_MATCH;
+  }
+
+  /** Counts a record as evaluated and returns true, if the lookahead has ruled it out. */
+  public boolean trySkip(@Nullable Lookahead lookahead, int index, StoredRecord record) {
+    if (lookahead == null || !lookahead.hasRuledOut(index)) {
+      return false;
+    }
+    shared.record(Verdict.NO_MATCH);
+    onSkipped(new EventContent(topic, record).sizeBytes());
+    return true;
   }
 
   /** Blocks until a processor is available. */

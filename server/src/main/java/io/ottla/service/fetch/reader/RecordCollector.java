@@ -329,13 +329,14 @@ public final class RecordCollector {
   int collectCopies(List<StoredRecord> records, int from, List<RecordRun> runs) {
     List<StoredRecord> matches = new ArrayList<>();
     int to = from;
-    try {
+    try (Lookahead lookahead = scan == null ? null : scan.lookAhead(records, from)) {
       for (; to < records.size() && !isFull(); to++) {
         if (records.get(to).offset() >= endOffset) {
           reachedEnd = true;
           break;
         }
-        if (!addIfSelected(records.get(to), matches)) {
+        boolean isSkipped = scan != null && scan.trySkip(lookahead, to, records.get(to));
+        if (!isSkipped && !addIfSelected(records.get(to), matches)) {
           break;
         }
       }
