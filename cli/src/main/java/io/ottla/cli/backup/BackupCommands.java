@@ -3,16 +3,17 @@ package io.ottla.cli.backup;
 import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Settings;
+import io.ottla.client.wire.Request;
 import io.ottla.storage.bucket.BucketUrl;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -198,22 +199,24 @@ public final class BackupCommands {
         })
     private @Nullable Boolean acceptsLoss;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(Backups backups) {
       String name = Objects.requireNonNullElseGet(cluster.name(), () -> defaultClusterName());
-      if (Boolean.TRUE.equals(acceptsLoss)) {
-        confirm(confirmation, () -> describeLoss(backups, name));
-      }
+
       Settings options =
           Settings.NONE
               .with("to", to == null ? null : to.toString())
               .with("take_over", takesOver)
               .with("accept_loss", acceptsLoss);
+      Request request = Backups.backUpRequest(name, options);
+      if (Boolean.TRUE.equals(acceptsLoss) || planOptions.isDryRun()) {
+        review(request, PlanReview.always(planOptions));
+      }
       RestorePoint point;
       try (var _ = ProgressReporter.start(console(), () -> currentStep(backups, name))) {
-        point = backups.backUp(name, options);
+        point = backups.backUp(request);
       }
       point.lost().forEach(range -> console().printMessage("lost " + describe(range)));
       console()
@@ -222,19 +225,6 @@ public final class BackupCommands {
                   ? point.json()
                   : "backed up cluster %s at %s%s"
                       .formatted(name, point.time(), describeDestination()));
-    }
-
-    private static String describeLoss(Backups backups, String name) {
-      return backups.status(null).clusters().stream()
-              .filter(entry -> entry.name().equals(name))
-              .flatMap(entry -> Stream.ofNullable(entry.damage()))
-              .flatMap(List::stream)
-              .flatMap(damage -> Stream.ofNullable(damage.unavailable()))
-              .map(range -> "Known to be unavailable: " + describe(range) + "\n")
-              .collect(Collectors.joining())
-          + "Permanently give up all offloaded events of cluster "
-          + name
-          + " whose objects are missing or corrupt?";
     }
 
     private String describeDestination() {
@@ -297,16 +287,11 @@ public final class BackupCommands {
         description = "The lease holder, as backup leases shows it.")
     private String holder;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(Backups backups) {
-      confirm(
-          confirmation,
-          () ->
-              "If holder "
-                  + holder
-                  + " runs again, it may have lost its offloaded events. Retire it?");
+      reviewNextRequest(PlanReview.always(planOptions));
       backups.retire(name, holder);
       report("retired holder " + holder + " of the backup of cluster " + name);
     }
@@ -326,13 +311,14 @@ public final class BackupCommands {
                 + " cluster still runs elsewhere, it loses those events.")
     private boolean force;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(Backups backups) {
-      confirm(confirmation, () -> "Delete all restore points of cluster " + name + "?");
+      Request request = Backups.deletionRequest(name, force);
+      review(request, new PlanReview(planOptions, PlanReview.When.ALWAYS, force));
       try (var _ = ProgressReporter.start(console(), () -> currentStep(backups, name))) {
-        backups.delete(name, force);
+        backups.delete(request);
       }
       report("deleted the backup of cluster " + name);
     }

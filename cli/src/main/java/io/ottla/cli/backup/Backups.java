@@ -53,15 +53,18 @@ final class Backups {
   }
 
   /**
-   * Waits until everything that a cluster has acknowledged is backed up.
+   * Returns the request for {@link #backUp}.
    *
    * @param cluster the cluster name
    * @param options the fields of {@code POST /cluster/NAME/backup}, such as {@code to}
-   * @return the restore point that has these changes
    */
-  RestorePoint backUp(String cluster, Settings options) {
-    return RestorePoint.of(
-        send(Request.post("cluster", cluster, "backup").fields(options.asMap()), NO_TIMEOUT));
+  static Request backUpRequest(String cluster, Settings options) {
+    return Request.post("cluster", cluster, "backup").fields(options.asMap());
+  }
+
+  /** Waits until everything that a cluster has acknowledged is in the returned restore point. */
+  RestorePoint backUp(Request request) {
+    return RestorePoint.of(send(request, NO_TIMEOUT));
   }
 
   /**
@@ -80,15 +83,18 @@ final class Backups {
   }
 
   /**
-   * Permanently deletes the backup of a cluster that is not in this deployment.
+   * Returns the request for {@link #delete}.
    *
    * @param name the cluster name, or {@code NAME-ID} if several backups have that name
    * @param force whether to proceed although the cluster may be running elsewhere
    */
-  void delete(String name, boolean force) {
-    transport.call(
-        Request.delete("backup", name).query("force", force).timeout(NO_TIMEOUT),
-        Response::requireNoContent);
+  static Request deletionRequest(String name, boolean force) {
+    return Request.delete("backup", name).query("force", force);
+  }
+
+  /** Permanently deletes the backup of a cluster that is not in this deployment. */
+  void delete(Request request) {
+    transport.call(request.timeout(NO_TIMEOUT), Response::requireNoContent);
   }
 
   /**

@@ -268,6 +268,9 @@ public final class RestoreCommand extends BackupSubcommand {
                     restored.cluster(),
                     restored.time()));
     console().printMessage(describeLoss(restored));
+    if (restored.plan() != null) {
+      printConsequences(restored.plan());
+    }
     printNames(
         "these queues have their unfinished jobs and dead letters again",
         restored.restoredQueues());

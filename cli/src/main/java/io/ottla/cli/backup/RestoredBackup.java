@@ -1,5 +1,6 @@
 package io.ottla.cli.backup;
 
+import io.ottla.client.admin.Plan;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param scheduledEvents the number of restored events that are not due yet, or 0 if the progress
  *     of all queues was restored. Other queues deliver them at their original due times, even if
  *     they were cancelled or rescheduled
+ * @param plan what a restore of topics leaves out, or null
  * @param json the JSON returned by the server
  */
 record RestoredBackup(
@@ -42,6 +44,7 @@ record RestoredBackup(
     List<String> replayedQueues,
     List<String> missingQueues,
     long scheduledEvents,
+    @Nullable Plan plan,
     String json) {
 
   static RestoredBackup of(Fields fields) {
@@ -59,6 +62,7 @@ record RestoredBackup(
         fields.texts("replayed_queues"),
         fields.texts("missing_queues"),
         fields.count("scheduled_events"),
+        fields.has("plan") ? Plan.in(fields) : null,
         fields.json());
   }
 }

@@ -2,17 +2,14 @@ package io.ottla.cli.cluster;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.BrokerState;
 import io.ottla.client.admin.BrokerState.StopMode;
-import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
-import io.ottla.client.admin.PartitionDescription;
-import java.util.Set;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -61,7 +58,8 @@ public final class BrokerCommands {
             "clean: transfer leadership first. crash: simulate a machine failure. Default: clean.")
     private StopMode mode;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
+    @Mixin private ForceOption force;
 
     /** Parses and completes {@code clean} and {@code crash}. */
     static final class StopModeConverter extends LowerCaseEnumConverter<StopMode> {
@@ -72,34 +70,8 @@ public final class BrokerCommands {
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> confirmationPrompt(admin.describeCluster(cluster)));
-      printState(admin.stopBroker(cluster, id, mode));
-    }
-
-    /** Returns null if no partition would lose its majority. */
-    private @Nullable String confirmationPrompt(ClusterDescription description) {
-      Set<Integer> runningBefore =
-          description.brokers().stream()
-              .filter(broker -> broker.state().equals("running"))
-              .map(ClusterDescription.Broker::id)
-              .collect(Collectors.toSet());
-      Set<Integer> runningAfter =
-          runningBefore.stream().filter(broker -> broker != id).collect(Collectors.toSet());
-      long affected =
-          description.topics().stream()
-              .flatMap(topic -> topic.partitionDetails().stream())
-              .filter(partition -> hasMajority(partition, runningBefore))
-              .filter(partition -> !hasMajority(partition, runningAfter))
-              .count();
-      return affected == 0
-          ? null
-          : "without broker %s, %s partitions of cluster %s lose their majority and cannot accept writes. Stop it?"
-              .formatted(id, affected, cluster);
-    }
-
-    private static boolean hasMajority(PartitionDescription partition, Set<Integer> running) {
-      long runningReplicas = partition.replicas().stream().filter(running::contains).count();
-      return runningReplicas > partition.replicas().size() / 2;
+      reviewNextRequest(PlanReview.ifLossy(planOptions, force));
+      printState(admin.stopBroker(cluster, id, mode, force.isForced()));
     }
   }
 

@@ -4,9 +4,10 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.NamesOption;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
@@ -216,16 +217,16 @@ public final class ClusterCommands {
     private @Nullable String logDirectory;
 
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
       if (name != null && logDirectory == null) {
-        confirm(confirmation, () -> "delete cluster " + name + " with all its topics and files?");
+        reviewNextRequest(PlanReview.always(planOptions, force));
         admin.deleteCluster(name, force.isForced());
         report("deleted cluster " + name);
       } else if (name == null && logDirectory != null) {
-        confirm(confirmation, () -> "delete the offline cluster in " + logDirectory + "?");
+        reviewNextRequest(PlanReview.always(planOptions, force));
         admin.deleteOfflineCluster(logDirectory);
         report("deleted the offline cluster in " + logDirectory);
       } else {

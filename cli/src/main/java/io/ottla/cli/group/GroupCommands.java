@@ -3,8 +3,9 @@ package io.ottla.cli.group;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.NamesOption;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.admin.CommittedOffsets;
@@ -202,12 +203,12 @@ public final class GroupCommands {
         description = "Offset of the event.")
     private long offset;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
       String event = position(topic, partition, offset) + " for group " + name;
-      confirm(confirmation, () -> "skip " + event + "?");
+      reviewNextRequest(PlanReview.always(planOptions));
       CommittedOffsets committed =
           admin.skipEvent(cluster.name(), name, new TopicPartition(topic, partition), offset);
       report("skipped " + event, committed.json());
@@ -222,11 +223,11 @@ public final class GroupCommands {
       name = "delete",
       description = {"Deletes an inactive group and its committed offsets.", "Stability: stable."})
   static final class GroupDelete extends GroupSubcommand {
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> "delete group " + name + " and its committed offsets?");
+      reviewNextRequest(PlanReview.always(planOptions));
       admin.deleteGroup(cluster.name(), name);
       report("deleted group " + name);
     }

@@ -3,10 +3,12 @@ package io.ottla.cli.manifest;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.ManifestChanges;
 import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.Plan;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,8 +17,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -40,45 +40,34 @@ public final class ApplyCommand extends AdminCommand {
   private Path file;
 
   @Option(
-      names = "--dry-run",
-      description = "Validate the file and show the changes, without making them.")
-  private boolean isDryRun;
-
-  @Option(
       names = FORCE,
       description =
           "Allow changes that can delete data: a lower retention, compaction, and removing a topic"
               + " from a queue.")
   private boolean isForced;
 
-  @Mixin private Confirmation confirmation;
+  @Mixin private PlanOptions planOptions;
   @Mixin private ClusterOption cluster;
 
   @Override
   protected void run(OttlaAdmin admin) {
     String yaml = read();
+    boolean isDryRun = planOptions.isDryRun();
     if (isForced && !isDryRun) {
-      confirm(confirmation, () -> promptFor(send(admin, yaml, /* isPlan= */ true)));
+      reviewNextRequest(new PlanReview(planOptions, PlanReview.When.IF_LOSSY, true));
     }
     ManifestChanges result = send(admin, yaml, isDryRun);
     print(result.json(), () -> result.changes().forEach(this::printChange));
     console().flush();
     String summary = isDryRun ? "dry run: %s to change, %s unchanged" : "%s changed, %s unchanged";
     console().printMessage(summary.formatted(result.changes().size(), result.unchanged()));
-    if (isDryRun && result.canLoseData() && !isForced) {
-      throw CommandFailure.failed("these changes can delete data, and require " + FORCE);
+    Plan plan = result.plan();
+    if (plan != null) {
+      printConsequences(plan);
+      if (plan.needsForce() && !isForced) {
+        throw CommandFailure.failed("these changes can delete data, and require " + FORCE);
+      }
     }
-  }
-
-  /** Returns null if the plan deletes nothing. */
-  private static @Nullable String promptFor(ManifestChanges plan) {
-    String resources =
-        plan.changes().stream()
-            .filter(
-                change -> change.fields().stream().anyMatch(ManifestChanges.FieldChange::dataLoss))
-            .map(change -> change.kind() + " " + change.name())
-            .collect(Collectors.joining(", "));
-    return resources.isEmpty() ? null : "apply changes that can delete data of " + resources + "?";
   }
 
   private String read() {

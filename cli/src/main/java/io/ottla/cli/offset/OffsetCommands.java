@@ -5,7 +5,8 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.TopicPartition;
@@ -184,7 +185,7 @@ public final class OffsetCommands {
     @Option(names = "--execute", description = "Apply the reset.")
     private boolean execute;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     /** Converts {@code --to} to the server's format: a named position or epoch milliseconds. */
     static final class PositionConverter implements ITypeConverter<String>, Iterable<String> {
@@ -229,15 +230,13 @@ public final class OffsetCommands {
           ResetPlan.committedOffsets(() -> admin.groupOffsets(cluster.name(), group, topic));
       ResetPlan plan =
           ResetPlan.of(description, group, oldOffsets, resolveTargetOffsets(description));
-      if (!execute) {
+      if (!execute && !planOptions.isDryRun()) {
         print(plan.json(), plan.table());
         console().flush(); // so that the message comes after the table
         console().printMessage("dry run: add --execute to apply the reset");
         return;
       }
-      confirm(
-          confirmation,
-          () -> "overwrite the offsets of group " + group + " in topic " + topic + "?");
+      reviewNextRequest(PlanReview.always(planOptions));
       Map<Integer, Long> targetOffsets = new TreeMap<>();
       plan.changes().forEach(change -> targetOffsets.put(change.partition(), change.to()));
       CommittedOffsets committed =
@@ -289,12 +288,12 @@ public final class OffsetCommands {
         "Stability: stable."
       })
   static final class OffsetDelete extends OffsetSubcommand {
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
       String offsets = "the offsets of group " + group + " in topic " + topic;
-      confirm(confirmation, () -> "delete " + offsets + "?");
+      reviewNextRequest(PlanReview.always(planOptions));
       admin.deleteOffsets(cluster.name(), group, topic);
       report("deleted " + offsets);
     }

@@ -172,9 +172,18 @@ abstract class DeliveryOptions {
             "Replace the source topics. Removing one that has unfinished jobs requires --force.")
     private @Nullable List<String> topics;
 
+    @Option(
+        names = "--from",
+        paramLabel = "START",
+        description = {
+          "Where added topics start: earliest, latest, or a time. Default: as at creation.",
+          "Stability: experimental."
+        })
+    private @Nullable String from;
+
     @Override
     Settings settings() {
-      return super.settings().with("paused", paused).with("topics", topics);
+      return super.settings().with("paused", paused).with("topics", topics).with("from", from);
     }
   }
 }

@@ -1,8 +1,9 @@
 package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.JsonObject;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.TimestampConverter;
@@ -147,8 +148,8 @@ public final class JobCommands {
   }
 
   /**
-   * Base class of the subcommands that change jobs. If conditions or {@code --all} select them, it
-   * shows their number first.
+   * Base class of the subcommands that change jobs. It asks first if it removes jobs, or if
+   * conditions or {@code --all} select them.
    *
    * @param <T> the result of the change
    */
@@ -158,10 +159,7 @@ public final class JobCommands {
     @Option(names = "--all", description = "Select all jobs to which the command applies.")
     private boolean all;
 
-    @Option(names = "--dry-run", description = "Only count the jobs that would be changed.")
-    private boolean dryRun;
-
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     private final String verb;
     private final boolean removesJobs;
@@ -189,20 +187,17 @@ public final class JobCommands {
       }
       JobSelector selector = hasName() ? selector() : withinScope(conditions.selector());
       Jobs jobs = admin.jobs(cluster.name());
-      if (dryRun || !hasName()) {
+      if (planOptions.isDryRun()) {
+        showNextPlan();
         T counted = change(jobs.dryRun(), selector);
-        String message = "jobs to " + verb + ": " + countOf(counted);
-        if (dryRun || countOf(counted) == 0) {
-          report(message, jsonOf(counted));
-          return;
-        }
-        console().printMessage(message);
-        confirm(
-            confirmation,
-            () -> verb + " these jobs of queue " + name + ", and any that match by then?");
-      } else if (removesJobs) {
-        confirm(confirmation, () -> verb + " this job of queue " + name + "?");
+        report("jobs to " + verb + ": " + countOf(counted), jsonOf(counted));
+        return;
       }
+      PlanReview.When when =
+          !hasName()
+              ? PlanReview.When.IF_AFFECTED
+              : removesJobs ? PlanReview.When.ALWAYS : PlanReview.When.IF_LOSSY;
+      reviewNextRequest(new PlanReview(planOptions, when, false));
       reportChange(change(jobs, selector));
     }
 

@@ -4,8 +4,9 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.ForceOption;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClearedKey;
 import io.ottla.client.admin.Jobs;
@@ -127,7 +128,7 @@ public final class QueueCommands {
   static final class QueueAlter extends QueueSubcommand {
     @Mixin private DeliveryOptions.Alter delivery;
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
     @Mixin private LeaseOptions lease;
 
     @Option(
@@ -142,7 +143,7 @@ public final class QueueCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for queue " + name);
       }
-      confirm(confirmation, () -> force.promptToAlter("queue " + name));
+      reviewNextRequest(PlanReview.ifLossy(planOptions, force));
       printQueue(admin.alterQueue(cluster.name(), name, force.addTo(changes)));
     }
   }
@@ -152,11 +153,11 @@ public final class QueueCommands {
       description = {"Deletes a queue, but not its topics.", "Stability: stable."})
   static final class QueueDelete extends QueueSubcommand {
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> "delete queue " + name + " and its record of processed events?");
+      reviewNextRequest(PlanReview.always(planOptions, force));
       admin.deleteQueue(cluster.name(), name, force.isForced());
       report("deleted queue " + name);
     }
@@ -182,12 +183,12 @@ public final class QueueCommands {
         description = "Clear the key only in this topic.")
     private @Nullable String topic;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
       byte[] keyBytes = base64 ? decodeKey() : null;
-      confirm(confirmation, () -> "dead-letter the unfinished events of key " + key + "?");
+      reviewNextRequest(PlanReview.always(planOptions));
       var jobs = admin.jobs(cluster.name());
       ClearedKey result =
           keyBytes == null ? jobs.clearKey(name, topic, key) : jobs.clearKey(name, topic, keyBytes);
@@ -217,9 +218,10 @@ public final class QueueCommands {
 
     @Override
     protected void run(OttlaAdmin admin) {
+      reviewResend(options.planOptions);
       Jobs jobs = admin.jobs(cluster.name());
       ResentEvents result =
-          (options.isDryRun ? jobs.dryRun() : jobs).resend(name, options.selector());
+          (options.planOptions.isDryRun() ? jobs.dryRun() : jobs).resend(name, options.selector());
       report(options.summaryOf(result), result.json());
     }
   }

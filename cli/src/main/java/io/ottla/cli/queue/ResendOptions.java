@@ -1,6 +1,7 @@
 package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.PlanOptions;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.ResendSelector;
 import io.ottla.client.admin.ResentEvents;
@@ -46,8 +47,7 @@ final class ResendOptions {
       description = "Include the events whose cancellation may have been forgotten.")
   private boolean isForced;
 
-  @Option(names = "--dry-run", description = "Only count the events.")
-  boolean isDryRun;
+  @Mixin PlanOptions planOptions;
 
   ResendSelector selector() {
     if (position.partition != null
@@ -70,7 +70,9 @@ final class ResendOptions {
     String summary =
         "events %s again: %s, already pending: %s"
             .formatted(
-                isDryRun ? "that would be queued" : "queued", result.count(), result.pending());
+                planOptions.isDryRun() ? "that would be queued" : "queued",
+                result.count(),
+                result.pending());
     if (result.cancelled() > 0) {
       summary += ", left out as cancelled: " + result.cancelled();
     }

@@ -4,8 +4,9 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.ForceOption;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.client.admin.DeliveryAttempt;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.ResentEvents;
@@ -150,7 +151,7 @@ public final class WebhookCommands {
 
     @Mixin private DeliveryOptions.Alter delivery;
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
     @Mixin private EndpointOptions options;
 
     @Override
@@ -163,7 +164,7 @@ public final class WebhookCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for webhook " + name);
       }
-      confirm(confirmation, () -> force.promptToAlter("webhook " + name));
+      reviewNextRequest(PlanReview.ifLossy(planOptions, force));
       printWebhook(admin.webhooks(cluster.name()).alter(name, force.addTo(changes)), newSecret);
     }
   }
@@ -173,11 +174,11 @@ public final class WebhookCommands {
       description = {"Deletes a webhook, but not its topics.", "Stability: stable."})
   static final class WebhookDelete extends WebhookSubcommand {
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> "delete webhook " + name + " and its record of deliveries?");
+      reviewNextRequest(PlanReview.always(planOptions, force));
       admin.webhooks(cluster.name()).delete(name, force.isForced());
       report("deleted webhook " + name);
     }
@@ -247,8 +248,9 @@ public final class WebhookCommands {
 
     @Override
     protected void run(OttlaAdmin admin) {
+      reviewResend(options.planOptions);
       ResentEvents result =
-          options.isDryRun
+          options.planOptions.isDryRun()
               ? admin.jobs(cluster.name()).dryRun().resend(name, options.selector())
               : admin.webhooks(cluster.name()).resend(name, options.selector());
       report(options.summaryOf(result), result.json());

@@ -14,6 +14,11 @@ public final class CommandFailure extends RuntimeException {
     this.exitCode = exitCode;
   }
 
+  /** Ends a command successfully, in place of the request whose plan it has shown. */
+  static CommandFailure endOfDryRun(String outcome) {
+    return new CommandFailure(ExitCode.OK, "dry run: " + outcome, null);
+  }
+
   /** Returns a failure for invalid arguments or options. */
   public static CommandFailure usage(String message) {
     return new CommandFailure(ExitCode.USAGE, message, null);

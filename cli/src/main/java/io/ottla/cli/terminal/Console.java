@@ -112,7 +112,7 @@ public final class Console {
   }
 
   /** Returns whether the user can see a prompt and type a reply. */
-  boolean isInteractive() {
+  public boolean isInteractive() {
     return inIsTerminal && errIsTerminal;
   }
 

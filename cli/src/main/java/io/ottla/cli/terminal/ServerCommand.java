@@ -1,6 +1,10 @@
 package io.ottla.cli.terminal;
 
 import io.ottla.client.ServerAddress;
+import io.ottla.client.admin.Plan;
+import io.ottla.client.wire.Fields;
+import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transport;
 import io.ottla.platform.disk.ByteOrderMark;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -76,6 +80,78 @@ public abstract class ServerCommand extends ConsoleCommand {
 
   @Option(names = "--json", description = "Print JSON, with the fields of the HTTP API.")
   private boolean json;
+
+  private @Nullable Transport transport;
+
+  /** Returns the command's connection to the server. Whoever first asks for it must close it. */
+  protected final Transport transport() {
+    if (transport == null) {
+      transport = new Transport(server());
+    }
+    return transport;
+  }
+
+  /** Applies {@link #review} to the next request that a client sends through {@link #transport}. */
+  protected final void reviewNextRequest(PlanReview review) {
+    transport().reviewNext(request -> review(request, review));
+  }
+
+  /**
+   * Shows the server's plan of a request, obtains consent, and limits the request to that plan.
+   * With {@code --yes}, the request stays as it is.
+   *
+   * @throws CommandFailure if consent or {@code --force} is missing, or to end a dry run
+   */
+  protected final void review(Request request, PlanReview review) {
+    PlanOptions options = review.options();
+    if (options.isConfirmed() && !options.isDryRun()) {
+      return;
+    }
+    Plan plan = Plan.in(transport().call(request.asDryRun(), Fields::of));
+    String title = PlanReview.titleOf(plan);
+    if (options.isDryRun()) {
+      print(
+          "{\"plan\":" + plan.json() + "}",
+          () -> plan.consequences().forEach(each -> console().printLine(each.message())));
+      console().flush();
+      throw CommandFailure.endOfDryRun(
+          "would " + title + (plan.needsForce() ? ", which requires --force" : ""));
+    }
+    boolean needsConsent = review.needsConsent(plan, console().isInteractive());
+    if (needsConsent) {
+      printConsequences(plan);
+    }
+    if (plan.needsForce() && !review.isForced()) {
+      throw CommandFailure.failed(
+          "nothing was changed; to " + title + ", add --force (data_loss_not_allowed)");
+    }
+    confirm(options, () -> needsConsent ? title + "?" : null);
+    request.query("confirm", plan.confirmation());
+  }
+
+  /** Prints the consequences of the next request, which is a dry run with a result of its own. */
+  protected final void showNextPlan() {
+    transport()
+        .reviewNext(request ->
+            printConsequences(Plan.in(transport().call(request.asDryRun(), Fields::of))));
+  }
+
+  /**
+   * Reviews the next request on a terminal. A script needs no consent for it, since nothing is
+   * lost.
+   */
+  protected final void reviewResend(PlanOptions options) {
+    if (options.isDryRun()) {
+      showNextPlan();
+    } else if (console().isInteractive()) {
+      reviewNextRequest(new PlanReview(options, PlanReview.When.IF_AFFECTED, false));
+    }
+  }
+
+  /** Prints the messages of a plan to standard error. */
+  protected final void printConsequences(Plan plan) {
+    plan.consequences().forEach(each -> console().printMessage(each.message()));
+  }
 
   /** Returns the server address and credentials. Options override environment variables. */
   protected final ServerAddress server() {

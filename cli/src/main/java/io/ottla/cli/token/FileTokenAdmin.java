@@ -98,7 +98,7 @@ final class FileTokenAdmin implements TokenAdmin {
   }
 
   @Override
-  public void revoke(String name) throws IOException {
+  public void revoke(String name, boolean isForced) throws IOException {
     owners.checkWithDirectory(tokens.file().path());
     try {
       tokens.revoke(name);

@@ -1,17 +1,17 @@
 package io.ottla.cli.token;
 
-import io.ottla.client.ServerAddress;
 import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.TokenDescription;
+import io.ottla.client.wire.Transport;
 import java.util.List;
 
 /** Manages tokens through the HTTP API of a running server. Not thread-safe. */
 final class ServerTokenAdmin implements TokenAdmin {
   private final OttlaAdmin admin;
 
-  ServerTokenAdmin(ServerAddress server) {
-    this.admin = new OttlaAdmin(server);
+  ServerTokenAdmin(Transport transport) {
+    this.admin = new OttlaAdmin(transport);
   }
 
   @Override
@@ -25,8 +25,8 @@ final class ServerTokenAdmin implements TokenAdmin {
   }
 
   @Override
-  public void revoke(String name) {
-    admin.revokeToken(name);
+  public void revoke(String name, boolean isForced) {
+    admin.revokeToken(name, isForced);
   }
 
   @Override

@@ -11,7 +11,7 @@ interface TokenAdmin extends AutoCloseable {
 
   List<TokenDescription> list() throws IOException;
 
-  void revoke(String name) throws IOException;
+  void revoke(String name, boolean isForced) throws IOException;
 
   @Override
   void close();

@@ -1,7 +1,9 @@
 package io.ottla.cli.token;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.ForceOption;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.NewToken;
@@ -148,12 +150,19 @@ public final class TokenCommands {
     @Parameters(paramLabel = "NAME", description = "Token name or id.")
     private String name;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
+    @Mixin private ForceOption force;
 
     @Override
     void run(TokenAdmin tokenAdmin) throws IOException {
-      confirm(confirmation, () -> "revoke token " + name + "?");
-      tokenAdmin.revoke(name);
+      if (tokenAdmin instanceof ServerTokenAdmin) {
+        reviewNextRequest(PlanReview.always(planOptions, force));
+      } else if (planOptions.isDryRun()) {
+        throw CommandFailure.usage("--dry-run needs a server, and not --token-file");
+      } else {
+        confirm(planOptions, () -> "revoke token " + name + "?");
+      }
+      tokenAdmin.revoke(name, force.isForced());
       report("revoked token " + name);
     }
   }

@@ -24,7 +24,7 @@ abstract class TokenSubcommand extends ServerCommand {
   @Override
   public final Integer call() throws IOException {
     try (TokenAdmin tokenAdmin =
-        file == null ? new ServerTokenAdmin(server()) : new FileTokenAdmin(file, owners())) {
+        file == null ? new ServerTokenAdmin(transport()) : new FileTokenAdmin(file, owners())) {
       run(tokenAdmin);
       return ExitCode.OK;
     }

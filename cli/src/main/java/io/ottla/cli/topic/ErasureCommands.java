@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.KeyEncoding;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.Retrier;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.topic.TopicCommands.TopicSubcommand;
@@ -65,7 +66,7 @@ final class ErasureCommands {
     private boolean noWait;
 
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     /** The line of each key in the file, from 1. */
     private final List<Integer> lineNumbers = new ArrayList<>();
@@ -73,9 +74,7 @@ final class ErasureCommands {
     @Override
     protected void run(OttlaAdmin admin) {
       List<byte[]> keys = keys();
-      String count = keys.size() == 1 ? "1 key" : keys.size() + " keys";
-      confirm(
-          confirmation, () -> "permanently erase the events of " + count + " from " + name + "?");
+      reviewNextRequest(PlanReview.always(planOptions, force));
       Erasures erasures = admin.erasures(cluster.name());
       Erasure erasure =
           encoding.isBase64()

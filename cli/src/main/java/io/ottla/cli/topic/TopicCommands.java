@@ -4,9 +4,10 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.NamesOption;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RemainingEvents;
@@ -137,7 +138,7 @@ public final class TopicCommands {
     private List<String> deletedConfigs = new ArrayList<>();
 
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
@@ -146,13 +147,7 @@ public final class TopicCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }
-      confirm(
-          confirmation,
-          () ->
-              options.canDeleteEvents(
-                      deletedConfigs, () -> admin.describeTopic(cluster.name(), name))
-                  ? "let topic " + name + " delete events that it has kept so far?"
-                  : force.promptToAlter("topic " + name));
+      reviewNextRequest(PlanReview.ifLossy(planOptions, force));
       TopicDescription topic = admin.alterTopic(cluster.name(), name, force.addTo(changes));
       print(topic.json(), () -> TopicTables.printWithNote(console(), topic));
       if (options.retentionMs != null && options.retentionMs >= 0) {
@@ -168,11 +163,11 @@ public final class TopicCommands {
       description = {"Deletes a topic and its events.", "Stability: stable."})
   static final class TopicDelete extends TopicSubcommand {
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> "delete topic " + name + " and all its events?");
+      reviewNextRequest(PlanReview.always(planOptions, force));
       admin.deleteTopic(cluster.name(), name, force.isForced());
       report("deleted topic " + name);
     }
@@ -201,7 +196,7 @@ public final class TopicCommands {
     private boolean all;
 
     @Mixin private ForceOption force;
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
@@ -212,7 +207,7 @@ public final class TopicCommands {
         throw CommandFailure.usage(
             "--before requires --partition, because offsets are per partition");
       }
-      confirm(confirmation, () -> "permanently delete " + describeDeletion() + "?");
+      reviewNextRequest(PlanReview.always(planOptions, force));
       RemainingEvents remaining =
           partition != null && beforeOffset != null
               ? admin.deleteEvents(cluster.name(), name, partition, beforeOffset, force.isForced())
@@ -222,13 +217,6 @@ public final class TopicCommands {
         table.addRow(range.partition(), range.startOffset(), range.endOffset());
       }
       print(remaining.json(), table);
-    }
-
-    private String describeDeletion() {
-      String scope = partition == null ? name : "partition " + partition + " of " + name;
-      return (beforeOffset == null ? "all events" : "the events before offset " + beforeOffset)
-          + " of "
-          + scope;
     }
   }
 }

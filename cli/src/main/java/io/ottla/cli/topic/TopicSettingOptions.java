@@ -4,25 +4,15 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.Settings;
-import io.ottla.client.admin.TopicDescription;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that {@code topic create} and {@code topic alter} have in common. */
 final class TopicSettingOptions {
-  private static final Set<String> RETENTION_CONFIGS =
-      Set.of("retention.ms", "retention.bytes", "cleanup.policy");
-  private static final Set<String> COMPACTION_CONFIGS =
-      Set.of("min.compaction.lag.ms", "delete.retention.ms");
 
   @Option(
       names = "--retention",
@@ -114,39 +104,6 @@ final class TopicSettingOptions {
       paramLabel = "NAME=VALUE",
       description = "A Kafka topic setting, such as segment.ms=60000. Repeatable.")
   private Map<String, String> configs = new LinkedHashMap<>();
-
-  /**
-   * Returns whether these options can make a topic delete events that it would otherwise keep.
-   *
-   * @param current called only if an option concerns retention or compaction
-   */
-  boolean canDeleteEvents(List<String> deletedConfigs, Supplier<TopicDescription> current) {
-    Set<String> names = new HashSet<>(configs.keySet());
-    names.addAll(deletedConfigs);
-    if (!Collections.disjoint(names, RETENTION_CONFIGS)) {
-      return true;
-    }
-    boolean changesCompaction = !Collections.disjoint(names, COMPACTION_CONFIGS);
-    if (retentionMs == null
-        && retentionBytes == null
-        && cleanupPolicy == null
-        && !changesCompaction) {
-      return false;
-    }
-    TopicDescription topic = current.get();
-    String before = topic.cleanupPolicy();
-    String after = Objects.requireNonNullElse(cleanupPolicy, before);
-    boolean lowersRetention =
-        isLowered(topic.retentionMs(), retentionMs)
-            || isLowered(topic.retentionBytes(), retentionBytes);
-    return (after.contains("delete") && (lowersRetention || !before.contains("delete")))
-        || (after.contains("compact") && (changesCompaction || !before.contains("compact")));
-  }
-
-  /** Compares two limits, where a negative one means unlimited. */
-  private static boolean isLowered(long before, @Nullable Long after) {
-    return after != null && after >= 0 && (before < 0 || after < before);
-  }
 
   /** Adds these options to a request, together with the names of the settings to reset. */
   Settings addTo(Settings settings, List<String> deletedConfigs) {

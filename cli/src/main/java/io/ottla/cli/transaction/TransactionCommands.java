@@ -4,6 +4,8 @@ import io.ottla.cli.produce.TransactionPublish;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
@@ -59,11 +61,11 @@ public final class TransactionCommands {
 
     @Mixin private ClusterOption cluster;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> "abort the transaction of " + id + " and fence its producer?");
+      reviewNextRequest(PlanReview.always(planOptions));
       admin.abortTransaction(cluster.name(), id);
       report("aborted the transaction of " + id);
     }

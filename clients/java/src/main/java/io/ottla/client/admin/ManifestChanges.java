@@ -10,10 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param changes the resources that differ, in the order in which they are applied
  * @param unchanged the number of declared resources that do not differ
+ * @param plan the consequences; null except in a dry run
  * @param json the JSON returned by the server
  */
 @Experimental
-public record ManifestChanges(List<Change> changes, int unchanged, String json) {
+public record ManifestChanges(
+    List<Change> changes, int unchanged, @Nullable Plan plan, String json) {
   /**
    * The creation or update of a resource.
    *
@@ -60,6 +62,9 @@ public record ManifestChanges(List<Change> changes, int unchanged, String json) 
 
   static ManifestChanges of(Fields fields) {
     return new ManifestChanges(
-        fields.objects("changes", Change::of), fields.integer("unchanged"), fields.json());
+        fields.objects("changes", Change::of),
+        fields.integer("unchanged"),
+        fields.has("plan") ? Plan.in(fields) : null,
+        fields.json());
   }
 }

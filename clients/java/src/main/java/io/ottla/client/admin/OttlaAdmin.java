@@ -1,6 +1,7 @@
 package io.ottla.client.admin;
 
 import io.ottla.client.Experimental;
+import io.ottla.client.Internal;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.TopicPartition;
@@ -48,7 +49,17 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param server the server address and credentials
    */
   public OttlaAdmin(ServerAddress server) {
-    this.transport = new Transport(server);
+    this(new Transport(server));
+  }
+
+  /**
+   * Creates a client for the CLI.
+   *
+   * @param transport closed with this client
+   */
+  @Internal
+  public OttlaAdmin(Transport transport) {
+    this.transport = transport;
   }
 
   /**
@@ -117,8 +128,27 @@ public final class OttlaAdmin implements AutoCloseable {
    * @return the broker's resulting state
    */
   public BrokerState stopBroker(String cluster, int broker, BrokerState.StopMode mode) {
+    return stopBroker(cluster, broker, mode, false);
+  }
+
+  /**
+   * Like {@link #stopBroker(String, int, BrokerState.StopMode)}, which fails with {@code
+   * data_loss_not_allowed} if a majority needs the broker.
+   *
+   * @param cluster the cluster name
+   * @param broker the broker id
+   * @param mode how to stop it
+   * @param force whether to proceed even if the cluster loses a majority
+   * @return the broker's new state
+   */
+  public BrokerState stopBroker(
+      String cluster, int broker, BrokerState.StopMode mode, boolean force) {
     String modeName = mode.name().toLowerCase(Locale.ROOT);
-    return BrokerState.of(send(brokerRequest(cluster, broker, "stop").field("mode", modeName)));
+    return BrokerState.of(
+        send(
+            brokerRequest(cluster, broker, "stop")
+                .field("mode", modeName)
+                .field("force", force ? true : null)));
   }
 
   /**
@@ -625,7 +655,18 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param token the token name or id
    */
   public void revokeToken(String token) {
-    delete(Request.delete("token", token));
+    revokeToken(token, false);
+  }
+
+  /**
+   * Like {@link #revokeToken(String)}, which fails with {@code data_loss_not_allowed} for the last
+   * token with the role admin.
+   *
+   * @param token the token's name or id
+   * @param force whether to revoke even that token
+   */
+  public void revokeToken(String token, boolean force) {
+    delete(Request.delete("token", token).query("force", force ? true : null));
   }
 
   /**

@@ -37,6 +37,15 @@ public final class Request {
   private Duration maxWait = Duration.ZERO;
   private boolean isUpload;
 
+  private Request(Request other) {
+    this.method = other.method;
+    this.path = other.path;
+    this.timeout = other.timeout;
+    query.addAll(other.query);
+    headers.putAll(other.headers);
+    fields.putAll(other.fields);
+  }
+
   private Request(String method, String... segments) {
     if (List.of(segments).contains("")) {
       // The path would otherwise address the whole collection.
@@ -121,6 +130,11 @@ public final class Request {
     this.body = ByteBuffer.wrap(lines, 0, lengthBytes);
     this.isUpload = true;
     return header("Content-Type", "application/x-ndjson");
+  }
+
+  /** {@return a copy of an administrative request that only asks for its plan} */
+  public Request asDryRun() {
+    return fields.containsKey("dry_run") ? this : new Request(this).query("dry_run", true);
   }
 
   boolean isUpload() {

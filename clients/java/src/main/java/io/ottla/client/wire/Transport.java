@@ -42,6 +42,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -112,6 +113,8 @@ public final class Transport implements AutoCloseable {
    * connection to it.
    */
   private volatile boolean useLongTimeout;
+
+  private final AtomicReference<@Nullable Consumer<Request>> nextReviewer = new AtomicReference<>();
 
   /**
    * After a failover, {@code Ottla-Node} routing hints are ignored until this time. They could lead
@@ -269,7 +272,21 @@ public final class Transport implements AutoCloseable {
    * @throws OttlaException for any other response, or if there is none
    */
   public <T> T call(Request request, Function<Response, T> parser) {
+    Consumer<Request> reviewer = nextReviewer.get() == null ? null : nextReviewer.getAndSet(null);
+    if (reviewer != null) {
+      reviewer.accept(request);
+    }
     return call(request, NANOSECONDS.convert(request.timeout()), parser);
+  }
+
+  /**
+   * Shows the next request of {@link #call} to a reviewer first. Only for a transport that one
+   * thread uses.
+   *
+   * @param reviewer may add parameters, make other calls, or throw to prevent the request
+   */
+  public void reviewNext(Consumer<Request> reviewer) {
+    nextReviewer.set(reviewer);
   }
 
   private <T> T call(Request request, long timeoutNanos, Function<Response, T> parser) {
