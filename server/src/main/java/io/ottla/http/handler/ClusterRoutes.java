@@ -51,7 +51,7 @@ public final class ClusterRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/cluster", this::create).requires(OPERATE),
-        Route.listing("/cluster", this::list).requires(DESCRIBE),
+        Route.listing("/cluster", this::list).filtered(),
         Route.of("DELETE", "/cluster", this::deleteOffline).requires(OPERATE),
         Route.listing("/cluster/{name}", this::describe).requires(DESCRIBE),
         Route.listing("/cluster/{name}/check", this::check).requires(OPERATE),

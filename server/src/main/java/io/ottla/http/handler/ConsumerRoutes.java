@@ -52,7 +52,7 @@ public final class ConsumerRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/consumer", this::create).onAnyNode().requires(CONSUME),
-        Route.listing("/consumer", this::list).requires(DESCRIBE),
+        Route.listing("/consumer", this::list).filtered(),
         Route.listing("/consumer/{id}", this::describe).onAnyNode().requires(DESCRIBE),
         Route.of("DELETE", "/consumer/{id}", this::delete).onAnyNode().requires(CONSUME),
         Route.of("POST", "/consumer/{id}/heartbeat", this::heartbeat).onAnyNode().requires(CONSUME),
@@ -128,7 +128,7 @@ public final class ConsumerRoutes {
     Page<ConsumerSummaryJson> page =
         services
             .describeConsumers(request.permissions())
-            .list(fields.text("cluster"), fields.text("group"), PAGING.parse(fields))
+            .list(request.listedCluster(fields), fields.text("group"), PAGING.parse(fields))
             .map(ConsumerSummaryJson::of);
     return Reply.json(200, new ConsumerListJson(page.items(), PAGING.nextCursor(page)));
   }

@@ -41,7 +41,7 @@ public final class GroupRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.listing("/group", this::list).requires(DESCRIBE),
+        Route.listing("/group", this::list).filtered(),
         Route.listing("/group/{name}", this::describe).onAnyNode().requires(DESCRIBE),
         Route.of("DELETE", "/group/{name}", this::delete).onAnyNode().requires(OPERATE));
   }
@@ -108,7 +108,7 @@ public final class GroupRoutes {
     Fields fields =
         request.fields(Set.of("cluster", "all", "topic", SummaryView.FIELD, "limit", "cursor"));
     PageRequest requested = PAGING.parse(fields);
-    Optional<String> cluster = fields.text("cluster");
+    Optional<String> cluster = request.listedCluster(fields);
     GroupFilter filter = fields.bool("all").orElse(false) ? GroupFilter.ALL : GroupFilter.IN_USE;
     if (SummaryView.isRequested(fields) || fields.has("topic")) {
       List<GroupSummary> groups =

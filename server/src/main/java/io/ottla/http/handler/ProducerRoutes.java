@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
 
@@ -38,7 +37,7 @@ public final class ProducerRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/producer", this::register).onAnyNode().requires(PRODUCE),
-        Route.of("GET", "/producer", this::list).requires(DESCRIBE),
+        Route.of("GET", "/producer", this::list).filtered(),
         Route.of("DELETE", "/producer", this::delete).requires(OPERATE));
   }
 
@@ -76,7 +75,7 @@ public final class ProducerRoutes {
     Page<ProducerEntryJson> page =
         services
             .describeProducers(request.permissions())
-            .list(fields.text("cluster"), fields.text("name"), PAGING.parse(fields))
+            .list(request.listedCluster(fields), fields.text("name"), PAGING.parse(fields))
             .map(ProducerEntryJson::of);
     return Reply.json(200, new ProducerListJson(page.items(), PAGING.nextCursor(page)));
   }

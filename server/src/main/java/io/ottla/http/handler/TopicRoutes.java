@@ -3,6 +3,7 @@ package io.ottla.http.handler;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
@@ -73,7 +74,7 @@ public final class TopicRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/topic", this::create).requires(OPERATE),
-        Route.listing("/topic", this::list).requires(DESCRIBE),
+        Route.listing("/topic", this::list).filtered(),
         Route.listing("/topic/{name}", this::describe).requires(DESCRIBE),
         Route.listing("/topic/{name}/volume", this::volume).requires(DESCRIBE),
         Route.listing("/topic/{name}/rejections", this::rejections).requires(DESCRIBE),
@@ -97,10 +98,16 @@ public final class TopicRoutes {
     }
   }
 
-  record TopicListJson(List<TopicJson> topics, Optional<String> nextCursor) {}
+  record TopicListJson(
+      List<TopicJson> topics,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<DescribeTopics.TopicName> otherTopics,
+      Optional<String> nextCursor) {}
 
   /** The response for the summary view. */
-  record TopicSummaryListJson(List<TopicSummaryJson> topics, Optional<String> nextCursor) {}
+  record TopicSummaryListJson(
+      List<TopicSummaryJson> topics,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<DescribeTopics.TopicName> otherTopics,
+      Optional<String> nextCursor) {}
 
   /**
    * {@code GET /topic}: lists the topics of one or all clusters. The summary view has per-topic
@@ -109,7 +116,13 @@ public final class TopicRoutes {
   private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", SummaryView.FIELD, "limit", "cursor"));
     PageRequest requested = PAGING.parse(fields);
-    Optional<String> cluster = fields.text("cluster");
+    Optional<String> cluster = request.listedCluster(fields);
+    List<DescribeTopics.TopicName> others =
+        fields.has("cursor")
+            ? List.of()
+            : services
+                .describeTopics(request.permissions())
+                .listUndescribed(fields.text("cluster"));
     if (SummaryView.isRequested(fields)) {
       List<TopicSummary> topics = services.summarizeTopics(request.permissions()).list(cluster);
       Page<TopicSummaryJson> page =
@@ -118,11 +131,12 @@ public final class TopicRoutes {
                   topics.stream(),
                   topic -> PageRequest.keyOf(topic.cluster(), topic.topic().name()))
               .map(TopicSummaryJson::of);
-      return Reply.json(200, new TopicSummaryListJson(page.items(), PAGING.nextCursor(page)));
+      return Reply.json(
+          200, new TopicSummaryListJson(page.items(), others, PAGING.nextCursor(page)));
     }
     Page<TopicJson> page =
         services.describeTopics(request.permissions()).list(cluster, requested).map(TopicJson::of);
-    return Reply.json(200, new TopicListJson(page.items(), PAGING.nextCursor(page)));
+    return Reply.json(200, new TopicListJson(page.items(), others, PAGING.nextCursor(page)));
   }
 
   /** {@code GET /topic/{name}}: describes a topic, with its partitions and replicas. */

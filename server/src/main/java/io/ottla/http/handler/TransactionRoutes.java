@@ -1,7 +1,6 @@
 package io.ottla.http.handler;
 
 import static io.ottla.security.authorization.Action.CONSUME;
-import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
 
@@ -97,7 +96,7 @@ public final class TransactionRoutes {
             .deduplicatesBy(Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE)
             .onAnyNode()
             .requires(PRODUCE),
-        Route.listing("/transaction", this::list).onAnyNode().requires(DESCRIBE),
+        Route.listing("/transaction", this::list).onAnyNode().filtered(),
         Route.of("DELETE", "/transaction/{id}", this::abort).onAnyNode().requires(OPERATE),
         Route.of("DELETE", "/transactional-id", this::deleteIds).onAnyNode().requires(OPERATE));
   }
@@ -225,7 +224,7 @@ public final class TransactionRoutes {
     DescribeTransactions service = services.describeTransactions(request.permissions());
     Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
     PageRequest requested = PAGING.parse(fields);
-    Optional<String> clusterName = fields.text("cluster");
+    Optional<String> clusterName = request.listedCluster(fields);
     List<ServingCluster> clusters =
         clusterName.isEmpty()
             ? service.resolver().clusters()

@@ -1,15 +1,18 @@
 package io.ottla.http.routing;
 
+import com.google.common.collect.Maps;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.metadata.Names;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +47,28 @@ public record Request(
     StreamLimit streamLimit,
     Supplier<Optional<String>> address,
     QuotaTracker quota) {
+  private static final String PATH_NAME = "path_name";
+
+  /**
+   * Takes the name that the path has as {@code -} from {@code path_name}, because a path cannot
+   * hold every stored name.
+   */
+  public Request {
+    String name = query.get(PATH_NAME);
+    if (name != null && pathParameters.contains("-")) {
+      pathParameters = new ArrayList<>(pathParameters);
+      pathParameters.set(pathParameters.indexOf("-"), name);
+      query = Maps.filterKeys(query, key -> !key.equals(PATH_NAME));
+    }
+  }
+
+  /**
+   * Returns the {@code cluster} field of a list. It is ignored for a principal that may describe
+   * nothing, so that the list is empty whichever clusters exist.
+   */
+  public Optional<String> listedCluster(Fields fields) {
+    return fields.text("cluster").filter(_ -> permissions().allows(Action.DESCRIBE));
+  }
 
   /** Returns the path parameter at the given zero-based index. */
   public String pathParameter(int index) {

@@ -123,6 +123,14 @@ public record Route(
     return requires(new Permission.AnyResource(action));
   }
 
+  /**
+   * Returns a copy for a list that any principal may request, and whose handler omits what it may
+   * not see.
+   */
+  public Route filtered() {
+    return requires(new Permission.Authenticated());
+  }
+
   /** Returns a copy that requires no authentication. */
   public Route allowAnonymous() {
     return requires(new Permission.None());

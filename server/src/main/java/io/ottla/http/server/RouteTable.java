@@ -5,6 +5,7 @@ import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.state.metadata.Names;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -23,12 +23,6 @@ public final class RouteTable {
 
   /** The path of the web console. */
   static final String CONSOLE = "/console";
-
-  /**
-   * Matches "." or ".." as a segment of a decoded name. A proxy such as nginx decodes and resolves
-   * these to select a rule, but forwards the original path, which may match another route here.
-   */
-  private static final Pattern DOT_SEGMENT = Pattern.compile("(?:^|/)\\.\\.?(?:/|\\z)");
 
   final List<Route> routes;
 
@@ -166,9 +160,13 @@ public final class RouteTable {
           throw new ServiceException(
               ErrorCode.BAD_REQUEST, "The path is not valid percent-encoded UTF-8.");
         }
-        if (DOT_SEGMENT.matcher(decoded).find()) {
+        // A proxy such as nginx decodes and resolves these to select a rule, but forwards the
+        // original path, which may match another route here.
+        if (Names.hasDotSegment(decoded)) {
           throw new ServiceException(
-              ErrorCode.BAD_REQUEST, "The path must not contain \".\" or \"..\" as a segment.");
+              ErrorCode.BAD_REQUEST,
+              "The path must not contain \".\" or \"..\" as a segment. To address a resource with"
+                  + " such a name, put \"-\" in its place, and the name in \"path_name\".");
         }
         segments.add(decoded);
       }

@@ -36,6 +36,7 @@ public record Consequence(
     JOBS_CHANGED,
     JOBS_ADDED,
     JOBS_SKIPPED,
+    QUEUE_PAUSED,
     OFFSETS_DELETED,
     OFFSETS_NOT_RESTORED,
     MAJORITY_LOST,

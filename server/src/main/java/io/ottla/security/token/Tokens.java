@@ -10,6 +10,7 @@ import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
@@ -115,8 +116,8 @@ public final class Tokens {
    * Creates a token and stores it durably.
    *
    * @param lifetime the time until the token expires; empty if it never does
-   * @throws ServiceException {@code TOKEN_EXISTS} if an unexpired token has the same name, or
-   *     {@code TOO_MANY_TOKENS}
+   * @throws ServiceException {@code TOKEN_EXISTS} if an unexpired token has the same name, {@code
+   *     TOO_MANY_TOKENS}, or {@code INVALID_REQUEST} for a grant that can match nothing
    * @throws IllegalArgumentException if the name is malformed
    */
   public CreatedToken create(
@@ -131,6 +132,14 @@ public final class Tokens {
             .with("received_bytes_per_second", limits.receivedBytes())
             .with("sent_bytes_per_second", limits.sentBytes())
             .with("concurrent_requests", limits.concurrentRequests());
+    for (Grant grant : permissions.grants()) {
+      if (!grant.canMatch()) {
+        throw ServiceException.invalid(
+            "grants",
+            "the grant \"%s\" can match nothing: the names of clusters and topics have only letters, digits and . _ -"
+                .formatted(grant));
+      }
+    }
     Secret secret = Secret.random();
     Instant now = clock.instant();
     Token token =

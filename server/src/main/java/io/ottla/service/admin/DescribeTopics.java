@@ -10,6 +10,8 @@ import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Topic;
 import java.util.HashMap;
 import java.util.List;
@@ -100,5 +102,33 @@ public final class DescribeTopics {
       shortestMs = Math.min(shortestMs, windowMs.get());
     }
     return OptionalLong.of(shortestMs);
+  }
+
+  /** Identifies a topic. */
+  public record TopicName(String cluster, String name) {}
+
+  /**
+   * Lists the topics that the principal may read or erase, but not describe, in one or all
+   * clusters.
+   */
+  public List<TopicName> listUndescribed(Optional<String> clusterName) {
+    Permissions permissions = authorization.permissions();
+    List<Action> granted =
+        Stream.of(Action.READ, Action.ERASE).filter(permissions::hasGrant).toList();
+    if (granted.isEmpty()) {
+      return List.of();
+    }
+    return deployment.onlineClusters().stream()
+        .filter(cluster -> clusterName.map(cluster.name()::equals).orElse(true))
+        .flatMap(cluster ->
+            cluster.view().topics().stream()
+                .map(topic -> new TopicName(cluster.name(), topic.name())))
+        .filter(topic -> !authorization.allowsTopic(topic.cluster(), topic.name()))
+        .filter(topic ->
+            granted.stream()
+                .anyMatch(action ->
+                    permissions.allows(
+                        action, Optional.of(topic.cluster()), Optional.of(topic.name()))))
+        .toList();
   }
 }

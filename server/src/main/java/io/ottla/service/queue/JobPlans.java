@@ -65,13 +65,10 @@ public final class JobPlans {
       List<JobChanges> pages = readPages(dryRun, JobChanges::next);
       boolean isComplete = pages.getLast().next().isEmpty();
       String noun = action instanceof JobAction.Settle ? "dead letter" : "job";
-      Kind kind =
-          action.equals(JobAction.cancel())
-              ? Kind.JOBS_REMOVED
-              : action.equals(JobAction.discard()) ? Kind.DEAD_LETTERS_REMOVED : Kind.JOBS_CHANGED;
+
       return List.of(
           Consequence.of(
-              kind,
+              kindOf(action),
               new Count(sum(pages, JobChanges::count), noun, isComplete),
               names,
               "This would " + action.verb() + " %s of %s."),
@@ -93,7 +90,7 @@ public final class JobPlans {
                   "%s would be removed without running, because the filter of %s does not"
                       + " match.")));
     }
-    return preflight;
+    return kindOf(action) == Kind.JOBS_CHANGED ? preflight.note(() -> findPause(queue)) : preflight;
   }
 
   /** Declares the consequences of a resend, given the dry run of each page. */
@@ -121,7 +118,22 @@ public final class JobPlans {
                   new Count(skipped, "unfinished or cancelled job"),
                   names,
                   "It would leave out %s."));
-        });
+        })
+        .note(() -> findPause(queue));
+  }
+
+  private static Kind kindOf(JobAction action) {
+    if (action.equals(JobAction.cancel())) {
+      return Kind.JOBS_REMOVED;
+    }
+    return action.equals(JobAction.discard()) ? Kind.DEAD_LETTERS_REMOVED : Kind.JOBS_CHANGED;
+  }
+
+  private static List<Consequence> findPause(ServedQueue queue) {
+    String message = "Nothing would run before " + queue.queue().name() + " is resumed.";
+    return queue.queue().settings().paused()
+        ? List.of(Consequence.of(Kind.QUEUE_PAUSED, message))
+        : List.of();
   }
 
   private static <T> List<T> readPages(

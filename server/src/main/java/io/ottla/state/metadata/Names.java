@@ -1,5 +1,7 @@
 package io.ottla.state.metadata;
 
+import com.google.common.base.CharMatcher;
+import io.ottla.platform.result.ServiceException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -23,6 +25,8 @@ public final class Names {
       Set.of(CONSUMER_OFFSETS, "__transaction_state", "__share_group_state", "__cluster_metadata");
   private static final Pattern CLUSTER_PATTERN = Pattern.compile(CLUSTER_REGEX);
   private static final Pattern TOPIC_PATTERN = Pattern.compile(TOPIC_REGEX);
+
+  private static final Pattern DOT_SEGMENT = Pattern.compile("(?:^|/)\\.\\.?(?:/|\\z)");
 
   private Names() {}
 
@@ -73,6 +77,26 @@ public final class Names {
     return !Set.of("", ".", "..").contains(name)
         && name.length() <= MAX_SUBJECT_LENGTH
         && name.codePoints().noneMatch(Names::isUnprintable);
+  }
+
+  /**
+   * Returns whether a name has "." or ".." between its slashes, which clients and proxies remove
+   * from a path.
+   */
+  public static boolean hasDotSegment(String name) {
+    return DOT_SEGMENT.matcher(name).find();
+  }
+
+  /**
+   * Rejects a name that a path cannot hold, or that looks like another because of spaces at its
+   * ends. Only for new resources, since earlier versions have stored such names.
+   */
+  public static void requireAddressable(String field, String name) {
+    if (hasDotSegment(name) || !CharMatcher.whitespace().trimFrom(name).equals(name)) {
+      throw ServiceException.invalid(
+          field,
+          field + " must not begin or end with a space, or be . or .., even between slashes");
+    }
   }
 
   /** Returns TOPIC for a subject named TOPIC-key or TOPIC-value, as serializers name them. */

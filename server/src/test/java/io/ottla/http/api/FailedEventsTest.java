@@ -57,6 +57,19 @@ class FailedEventsTest {
   }
 
   @Test
+  void dryRunOfASkipPredictsIt() {
+    reportAndCommit(2);
+
+    PlanAssertions.assertPredicts(
+        "skipEvent",
+        query -> post("/group/$/skip?" + query, "{'topic':'$','partition':0,'offset':2}").text(),
+        () -> partition(0).get("committed"),
+        "events_skipped=1");
+
+    assertThat(partition(0).get("committed").asLong()).isEqualTo(3);
+  }
+
+  @Test
   void skipCommitsPastOnlyTheReportedEventWhileAMemberIsActive() {
     skip(0, 0).problem(409, "not_blocked");
     reportAndCommit(2);

@@ -300,7 +300,11 @@ class OmittedClusterTest {
       publish(api, "tests").problem(500, "cluster_damaged");
       post(api, "/cluster", "{'name':'zz','log_directory':'other','num_brokers':1}").ok(201);
 
-      delete(api, "/cluster?log_directory=zz");
+      PlanAssertions.assertPredicts(
+          "deleteOfflineCluster",
+          query -> api.delete("/cluster?log_directory=zz&" + query).text(),
+          () -> api.get("/cluster").ok(200).get("offline"),
+          "data_deleted=1");
       post(api, "/topic", "{'name':'tests'}").ok(201);
       assertThat(clusterOf(publish(api, "tests"), 201)).isEqualTo("live");
     }

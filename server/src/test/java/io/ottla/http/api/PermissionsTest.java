@@ -2,6 +2,7 @@ package io.ottla.http.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
@@ -290,6 +291,68 @@ class PermissionsTest {
     }
 
     assertThat(violations).isEmpty();
+  }
+
+  @Test
+  void revokingTheLastAdminNeedsForce() throws Exception {
+    createToken("second", Permissions.of(Role.ADMIN));
+    assertThat(send("a", "DELETE /token/a?dry_run=true").body()).contains("\"consequences\":[]");
+    assertThat(status("second", "DELETE /token/a")).isEqualTo(204);
+
+    try {
+      PlanAssertions.assertPredicts(
+          "revokeToken",
+          query -> bodyOf("second", "DELETE /token/second?" + query),
+          () -> bodyOf("second", "GET /token"),
+          "last_admin=1!");
+      assertThat(tokens.list())
+          .noneMatch(token -> token.permissions().role().equals(Optional.of(Role.ADMIN)));
+    } finally {
+      createToken("a", Permissions.of(Role.ADMIN));
+    }
+  }
+
+  private static String bodyOf(String caller, String line) {
+    return assertDoesNotThrow(() -> send(caller, line)).body();
+  }
+
+  @Test
+  void readGrantSeesOnlyTheNamesOfItsTopics() throws Exception {
+    createToken("viewer", Permissions.parse("read:orders"));
+
+    for (String query : List.of("", "?cluster=c1", "?view=summary")) {
+      assertThat(bodyOf("viewer", "GET /topic" + query).strip())
+          .isEqualTo(
+              "{\"topics\":[],\"other_topics\":[{\"cluster\":\"c1\",\"name\":\"orders\"}],\"next_cursor\":null}");
+    }
+    assertThat(bodyOf("viewer", "GET /cluster")).startsWith("{\"clusters\":[],");
+    for (String list :
+        List.of(
+            "queue",
+            "webhook",
+            "group",
+            "schedule",
+            "incoming-webhook",
+            "consumer",
+            "producer",
+            "transaction")) {
+      for (String query : List.of("", "?cluster=c1", "?cluster=none")) {
+        assertThat(bodyOf("viewer", "GET /" + list + query))
+            .startsWith("{\"" + list.replace('-', '_') + "s\":[],");
+      }
+    }
+    assertThat(bodyOf("r", "GET /topic")).doesNotContain("other");
+  }
+
+  @Test
+  void grantThatCanMatchNothingIsRefused() throws Exception {
+    for (String grant : List.of("produce:orders,", "consume:c1,/orders", "read:my orders*")) {
+      HttpResponse<String> refusal =
+          send("a", "POST /token {\"name\":\"typo\",\"grants\":[\"" + grant + "\"]}");
+
+      assertThat(refusal.statusCode()).isEqualTo(400);
+      assertThat(refusal.body()).contains("\"field\":\"grants\"", "can match nothing");
+    }
   }
 
   @Test

@@ -31,6 +31,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -217,6 +218,28 @@ class RemovedJobsModelTest {
       publish(random.nextBoolean() ? 400_000 : 0);
     }
     assertThat(queue.get("/queue/$").get("status").asString()).isNotEqualTo("ok");
+  }
+
+  @Test
+  void dryRunOfAnAbortLeavesTheTransactionOpen() throws Exception {
+    var config =
+        KafkaClients.config(
+            queue.get("/cluster/c1").get("kafka_address").asString(),
+            Map.of("transactional.id", queue.name()));
+    try (var aborted =
+        new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+      aborted.initTransactions();
+      aborted.beginTransaction();
+      aborted.send(new ProducerRecord<>(queue.name(), "1")).get();
+
+      PlanAssertions.assertPredicts(
+          "abortTransaction",
+          query -> queue.send("DELETE", "/transaction/$?" + query, "").text(),
+          () -> queue.get("/transaction").findValuesAsString("transactional_id"),
+          "data_deleted=1");
+
+      queue.send("DELETE", "/transaction/$?dry_run=true", "").problem(404, "transaction_not_found");
+    }
   }
 
   /** Checks an operation that removes the jobs below an offset. */

@@ -181,7 +181,12 @@ class SecondServerTest {
             .problem(409, "backup_in_use");
       }
 
-      api.delete("/backup/c/leases/" + lease(api).get("holder").asString()).ok(204);
+      String target = "/backup/c/leases/" + lease(api).get("holder").asString() + "?";
+      PlanAssertions.assertPredicts(
+          "retireLeaseHolder",
+          query -> api.delete(target + query).text(),
+          () -> lease(api).get("holder"),
+          "data_deleted=1");
       assertThat(api.get("/backup/c/leases").ok(200).get("leases")).isEmpty();
       api.delete("/backup/c?force=true").ok(204);
       assertThat(store.list("")).isEmpty();

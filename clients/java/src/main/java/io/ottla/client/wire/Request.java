@@ -15,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +51,17 @@ public final class Request {
       throw new IllegalArgumentException("a name must not be empty");
     }
     this.method = method;
-    this.path = "/" + String.join("/", Stream.of(segments).map(Request::urlEncode).toList());
+    List<String> encoded = new ArrayList<>();
+    for (String segment : segments) {
+      // Version 1.0 has accepted names that a path cannot hold.
+      boolean hasDotSegment =
+          ("/" + segment + "/").contains("/./") || ("/" + segment + "/").contains("/../");
+      if (hasDotSegment) {
+        query.add("path_name=" + urlEncode(segment));
+      }
+      encoded.add(hasDotSegment ? "-" : urlEncode(segment));
+    }
+    this.path = "/" + String.join("/", encoded);
   }
 
   public static Request get(String... segments) {

@@ -59,7 +59,7 @@ public final class QueueRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/queue", this::create).requires(MANAGE_QUEUE),
-        Route.listing("/queue", this::list).requires(DESCRIBE),
+        Route.listing("/queue", this::list).filtered(),
         Route.listing("/queue/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/queue/{name}", this::alter).requires(MANAGE_QUEUE),
         Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE));
@@ -312,7 +312,10 @@ public final class QueueRoutes {
     Optional<String> topic = fields.text("topic");
     boolean includesWebhooks = fields.bool("webhooks").orElse(true);
     List<ServedQueue> selected =
-        services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")).stream()
+        services
+            .queues(request.permissions(), DESCRIBE)
+            .list(request.listedCluster(fields))
+            .stream()
             .filter(queue -> includesWebhooks || queue.queue().webhook().isEmpty())
             .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
             .toList();

@@ -42,7 +42,7 @@ public final class ScheduleRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/schedule", this::create).requires(PRODUCE),
-        Route.listing("/schedule", this::list).requires(DESCRIBE),
+        Route.listing("/schedule", this::list).filtered(),
         Route.listing("/schedule/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/schedule/{name}", this::alter).requires(PRODUCE),
         Route.of("DELETE", "/schedule/{name}", this::delete).requires(PRODUCE),
@@ -115,7 +115,7 @@ public final class ScheduleRoutes {
         PAGING
             .parse(fields)
             .select(
-                schedules.list(fields.text("cluster")).stream()
+                schedules.list(request.listedCluster(fields)).stream()
                     .filter(ref -> topic.map(ref.schedule().topic()::equals).orElse(true)),
                 ref -> PageRequest.keyOf(ref.cluster().name(), ref.schedule().name()));
     List<ScheduleJson> items =

@@ -76,7 +76,7 @@ public final class WebhookRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("POST", "/webhook", this::create).requires(MANAGE_WEBHOOK),
-        Route.listing("/webhook", this::list).requires(DESCRIBE),
+        Route.listing("/webhook", this::list).filtered(),
         Route.listing("/webhook/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/webhook/{name}", this::alter).requires(MANAGE_WEBHOOK),
         Route.of("DELETE", "/webhook/{name}", this::delete).requires(MANAGE_WEBHOOK),
@@ -263,7 +263,10 @@ public final class WebhookRoutes {
     Predicate<String> containsText = value -> value.toLowerCase(Locale.ROOT).contains(text);
     Optional<String> topic = fields.text("topic");
     Queues managed = managedQueues(request);
-    return services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")).stream()
+    return services
+        .queues(request.permissions(), DESCRIBE)
+        .list(request.listedCluster(fields))
+        .stream()
         .filter(queue -> queue.queue().webhook().isPresent())
         .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
         .filter(queue ->

@@ -173,13 +173,16 @@ public final class SchemaPlanner {
     }
   }
 
-  private static void checkName(String subject) {
+  private void checkName(String subject) {
     if (subject.startsWith(":.")) {
       throw ServiceException.invalid("subject", "schema contexts are not supported");
     }
     if (!Names.isSubjectName(subject)) {
       throw ServiceException.invalid(
           "subject", "a subject must have 1 to 255 printable characters, and not be . or ..");
+    }
+    if (registry.subject(subject).versions().isEmpty()) {
+      Names.requireAddressable("subject", subject);
     }
   }
 

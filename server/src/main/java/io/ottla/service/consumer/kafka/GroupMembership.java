@@ -180,7 +180,7 @@ public final class GroupMembership {
     var authorization = GroupAuthorization.of(resolver.authorization(), cluster, group);
     authorization.check();
     authorization.checkTopics(topics);
-    ConsumerRegistration.checkNotQueue(cluster, group);
+    ConsumerRegistration.checkUsableName(cluster, group);
   }
 
   private void authorizeGroup(

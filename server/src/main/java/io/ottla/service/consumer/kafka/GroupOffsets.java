@@ -283,7 +283,7 @@ public final class GroupOffsets {
       Function<ClassicRequest.Commit, KafkaGroupReply<Acknowledged>> committer) {
     ConsumerRegistration.validateGroupName(Optional.of(request.group()));
     GroupAuthorization.of(resolver.authorization(), cluster, request.group()).check();
-    ConsumerRegistration.checkNotQueue(cluster, request.group());
+    ConsumerRegistration.checkUsableName(cluster, request.group());
     long nowMs = cluster.clock().millis();
     List<Optional<ErrorCode>> errors = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();

@@ -60,7 +60,7 @@ final class ResetOffsets {
             resolver, request.cluster(), request.topic(), request.group());
     ServingCluster cluster = topic.cluster();
     audit.in(cluster.name());
-    ConsumerRegistration.checkNotQueue(cluster, request.group());
+    ConsumerRegistration.checkUsableName(cluster, request.group());
     SortedMap<TopicPartition, OffsetToCommit> targets =
         LeaderRetry.call(cluster, () -> resolveTargets(topic, request));
     OffsetAudit.addOffsets(audit, targets, OffsetToCommit::topic, OffsetToCommit::offset);

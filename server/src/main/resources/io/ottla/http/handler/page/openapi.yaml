@@ -19,6 +19,8 @@ info:
     fields, duplicate fields and values of the wrong type are rejected. A `null` field is treated as omitted. So is an empty list or
     map that would conflict with another field. Integers have at most 18 digits.
 
+    **Names** in a path are percent-encoded. For a stored name such as `..`, put `-` in its place, and the name in the parameter `path_name`.
+
     **Bodies** are UTF-8. `Content-Encoding` may be `gzip`, `deflate` or `zstd`. A body without a `Content-Type` is parsed as JSON. Later
     versions may add response fields, so clients should ignore unknown ones. They may also add values to an `x-extensible-enum`, which
     lists those known today. Large responses are compressed if `Accept-Encoding` includes
@@ -972,6 +974,16 @@ paths:
                       anyOf:
                         - $ref: '#/components/schemas/Topic'
                         - $ref: '#/components/schemas/TopicSummary'
+                  other_topics:
+                    x-stability: experimental
+                    description: On the first page, the topics that the caller may read or erase, but not describe
+                    type: array
+                    items:
+                      type: object
+                      required: [cluster, name]
+                      properties:
+                        cluster: {type: string}
+                        name: {type: string}
                   next_cursor: {$ref: '#/components/schemas/NextCursor'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -7676,7 +7688,7 @@ components:
           type: string
           x-extensible-enum:
             [events_deleted, events_unread, events_skipped, events_repeated, events_before_start, retention_shortened, keys_moved, keys_split,
-            order_broken, jobs_removed, dead_letters_removed, jobs_filtered, jobs_changed, jobs_added, jobs_skipped, offsets_deleted,
+            order_broken, jobs_removed, dead_letters_removed, jobs_filtered, jobs_changed, jobs_added, jobs_skipped, queue_paused, offsets_deleted,
             offsets_not_restored, majority_lost, last_admin, data_deleted, risky_setting, nothing_matches, not_counted]
         count: {description: '1 for an effect that is not counted. Except for an erasure or a resend, events are counted as ranges of offsets.', type: integer, format: int64}
         exact: {description: '`false` if the count is a lower bound', type: boolean}

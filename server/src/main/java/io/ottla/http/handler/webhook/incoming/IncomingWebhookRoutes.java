@@ -46,7 +46,7 @@ public final class IncomingWebhookRoutes {
     var handshake = new Route.BodyHandler.Buffered(this::handshake, MAX_HANDSHAKE_BYTES);
     return List.of(
         Route.of("POST", "/incoming-webhook", this::create).requires(OPERATE),
-        Route.listing("/incoming-webhook", this::list).requires(DESCRIBE),
+        Route.listing("/incoming-webhook", this::list).filtered(),
         Route.listing("/incoming-webhook/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/incoming-webhook/{name}", this::alter).requires(OPERATE),
         Route.of("DELETE", "/incoming-webhook/{name}", this::delete).requires(OPERATE),
@@ -124,7 +124,10 @@ public final class IncomingWebhookRoutes {
     Fields fields = request.fields(Set.of("cluster", "topic", "limit", "cursor"));
     Optional<String> topic = fields.text("topic");
     List<WebhookRef> matches =
-        services.incomingWebhooks().list(request.permissions(), fields.text("cluster")).stream()
+        services
+            .incomingWebhooks()
+            .list(request.permissions(), request.listedCluster(fields))
+            .stream()
             .filter(ref -> topic.map(ref.webhook().topic()::equals).orElse(true))
             .toList();
     Page<WebhookRef> page =
