@@ -89,17 +89,20 @@ class BackupCommandsTest {
     stubRestore(point);
     String offsets = "offsets 10 to 19 of partition 0 of topic t";
 
+    shell.stubPlan(
+        "POST /cluster/c1/backup", "back up cluster c1", "Known to be unavailable: 10 events.");
+
     assertThat(shell.run("backup", "status").out()).contains("segment/s is missing", offsets);
     assertThat(
             shell
                 .runWithInput("012", "\n", "backup", "now", "--cluster", "c1", "--accept-loss")
                 .err())
-        .contains(offsets, "[y/N]", "nothing was changed");
+        .contains("unavailable: 10 events", "[y/N]", "nothing was changed");
     assertThat(shell.run("backup", "now", "--cluster", "c1", "--accept-loss", "--yes").err())
         .contains("lost " + offsets);
     assertThat(shell.run("restore", "--accept-loss").err()).contains("lost " + offsets);
     assertThat(shell.server.received())
-        .filteredOn(request -> request.request().startsWith("POST"))
+        .filteredOn(request -> request.request().matches("POST [^?]*"))
         .extracting(RecordedRequest::body)
         .containsExactly("{\"accept_loss\":true}", "{\"accept_loss\":true}");
   }

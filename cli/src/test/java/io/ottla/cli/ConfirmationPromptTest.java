@@ -10,164 +10,155 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfirmationPromptTest {
-  private static final String[][] DELETE_COMMANDS = {
-    {"topic", "delete", "t"},
-    {"topic", "delete-events", "t", "--all"},
-    {"cluster", "delete", "c"},
-    {"group", "delete", "g"}
-  };
-
-  private static final String LOSSY_PLAN =
-      """
-      {"changes":[{"action":"update","kind":"topic","name":"t",\
-      "fields":[{"name":"retention_hours","data_loss":true}]}],"unchanged":0}\
-      """;
-
   @AutoClose private Shell shell;
 
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
-    shell.server.stub("DELETE /topic/t", 204, "");
-    shell.server.stub(
-        "DELETE /topic/t/events?all=true", 200, "{\"topic\":\"t\",\"partitions\":[]}");
-    shell.server.stub("DELETE /cluster/c", 204, "");
-    shell.server.stub("DELETE /group/g", 204, "");
+    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC);
+    shell.server.stub("GET /offset?group=g&topic=liked", 200, "{\"group\":\"g\",\"offsets\":[]}");
   }
 
-  @Test
-  void promptsBeforeDeletionOnTerminal() {
-    for (String[] command : DELETE_COMMANDS) {
-      Result declined = shell.runWithInput("012", "\n", command);
-      assertThat(declined.exitCode()).isEqualTo(1);
-      assertThat(declined.err()).contains("? [y/N] ", "ottla: nothing was changed");
-    }
-    assertThat(shell.server.received()).isEmpty();
-
-    for (String[] command : DELETE_COMMANDS) {
-      assertThat(shell.runWithInput("012", "y\n", command).exitCode()).isZero();
-    }
-    assertThat(shell.server.received()).hasSize(DELETE_COMMANDS.length);
+  private void stubPlan(String request, String kind, boolean needsForce) {
+    String plan =
+        """
+        {"plan":{"cluster":"main","action":"do it","consequences":[{"kind":"%s","count":7,"message":"Seven are at stake."}],\
+        "needs_force":%s,"confirmation":"seven"}}\
+        """;
+    shell.server.stub(request + "?*", 200, plan.formatted(kind, needsForce));
   }
 
-  @Test
-  void skipsPromptWithYesOption() {
-    assertThat(shell.run("topic", "delete", "t", "--yes").exitCode()).isZero();
-    assertThat(shell.runWithInput("012", "", "topic", "delete", "t", "--yes").exitCode()).isZero();
-    assertThat(shell.runWithInput("012", "", "topic", "delete", "t", "-y").err())
-        .doesNotContain("?");
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          cluster delete c | DELETE /cluster/c
+          topic delete t --force | DELETE /topic/t
+          topic delete-events t --all | DELETE /topic/t/events
+          topic erase t k | POST /topic/t/erasures
+          topic alter t --retention 1h | PATCH /topic/t
+          broker stop c 1 | POST /cluster/c/brokers/1/stop
+          group delete g | DELETE /group/g
+          group skip g -t t --partition 0 --offset 0 | POST /group/g/skip
+          offset delete -g g -t t | DELETE /offset
+          offset reset -g g -t liked --to latest --execute | POST /offset
+          transaction abort id | DELETE /transaction/id
+          queue delete q | DELETE /queue/q
+          queue alter q --topics t --force | PATCH /queue/q
+          queue clear-key q k | POST /queue/q/clear-key
+          job cancel q id | POST /queue/q/cancel
+          job discard q id | POST /queue/q/discard
+          job redrive q --all | POST /queue/q/redrive
+          webhook delete w | DELETE /webhook/w
+          webhook alter w --topics t --force | PATCH /webhook/w
+          apply - --force | POST /manifest
+          token revoke t | DELETE /token/t
+          backup now --accept-loss --cluster c | POST /cluster/c/backup
+          backup retire c holder | DELETE /backup/c/leases/holder
+          backup delete c | DELETE /backup/c
+          """)
+  void promptShowsThePlanAndLimitsTheRequestToIt(String command, String request) {
+    stubPlan(request, "retention_shortened", false);
+
+    assertOnlyYesIsConsentWithoutTerminal(command);
+    shell.run((command + " --dry-run").split(" "));
+    Result declined = shell.runWithInput("012", "\n", command.split(" "));
+
+    assertThat(declined.exitCode()).isEqualTo(1);
+    assertThat(declined.err())
+        .contains("Seven are at stake.\ndo it in cluster main? [y/N] ", "nothing was changed");
+    assertThat(changes()).isEmpty();
+    // A manifest on standard input leaves none for the answer.
+    if (!command.startsWith("apply")) {
+      shell.runWithInput("012", "y\n", command.split(" "));
+      assertThat(changes())
+          .singleElement()
+          .asString()
+          .startsWith(request)
+          .contains("confirm=seven");
+    }
+    assertThat(shell.runWithInput("012", "", (command + " --yes").split(" ")).err())
+        .doesNotContain("[y/N]");
+    assertThat(changes().getLast()).startsWith(request).doesNotContain("confirm");
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "cluster delete c",
-        "topic delete t --force",
-        "topic delete-events t --all",
-        "topic erase t k",
-        "topic alter liked --retention 1h",
-        "topic alter liked --retention-size 1GiB",
-        "topic alter liked --cleanup-policy compact",
-        "topic alter liked --config retention.ms=1",
-        "group delete g",
-        "group skip g -t t --partition 0 --offset 0",
-        "offset delete -g g -t t",
-        "offset reset -g g -t liked --to latest --execute",
-        "transaction abort id",
         "transaction delete-id id",
         "producer delete anonymous",
-        "queue delete q",
-        "queue alter q --topics t --force",
-        "queue clear-key q k",
-        "job cancel q id",
-        "job discard q id",
         "schedule delete s",
-        "webhook delete w",
-        "webhook alter w --topics t --force",
         "incoming-webhook delete w",
         "schema delete s --all --cluster c",
-        "apply - --force",
         "node replace 2",
         "node recover-quorum --execute",
         "node recover-cells --execute",
-        "token revoke t",
-        "backup now --accept-loss --cluster c",
-        "backup retire c holder",
-        "backup delete c",
         "restore c --rewind --at 10m"
       })
-  void withoutTerminalOnlyYesOptionIsConsent(String command) {
-    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC);
-    shell.server.stub("GET /offset?group=g&topic=liked", 200, "{\"group\":\"g\",\"offsets\":[]}");
-    shell.server.stub("GET /backup", 200, "{\"bucket\":\"b\",\"clusters\":[]}");
-    shell.server.stub("POST /manifest", 200, LOSSY_PLAN);
+  void commandWithoutAPlanAsksToo(String command) {
+    assertOnlyYesIsConsentWithoutTerminal(command);
 
+    shell.run((command + " --yes").split(" "));
+
+    assertThat(changes()).isNotEmpty();
+  }
+
+  private void assertOnlyYesIsConsentWithoutTerminal(String command) {
     for (String terminals : List.of("", "12", "01")) {
       Result refused = shell.runWithInput(terminals, "y\n", command.split(" "));
+
       assertThat(refused.err()).contains("add --yes");
       assertThat(refused.exitCode()).isEqualTo(2);
     }
     assertThat(changes()).isEmpty();
-
-    shell.run((command + " --yes").split(" "));
-    assertThat(changes()).isNotEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "topic alter liked --retention 30d --retention-size unlimited",
-        "topic alter liked --retention 1h --cleanup-policy none",
-        "topic alter liked --config delete.retention.ms=1",
-        "queue alter q --topics t",
-        "apply - --force"
-      })
-  void changeThatLosesNothingNeedsNoConsent(String command) {
-    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC);
-    shell.server.stub("POST /manifest", 200, LOSSY_PLAN.replace("true", "false"));
+  @Test
+  void dryRunPrintsThePlanAndSucceedsEvenWithYes() {
+    stubPlan("DELETE /topic/t", "jobs_removed", true);
 
-    shell.run(command.split(" "));
+    Result text = shell.run("topic", "delete", "t", "--dry-run", "--yes");
+    Result json = shell.run("topic", "delete", "t", "--dry-run", "--json");
 
-    assertThat(changes()).hasSize(1);
+    assertThat(text.exitCode()).isZero();
+    assertThat(text.out()).isEqualTo("Seven are at stake.\n");
+    assertThat(text.err()).contains("would do it in cluster main, which requires --force");
+    assertThat(json.out()).startsWith("{\"plan\":{\"cluster\":\"main\"");
+    assertThat(changes()).isEmpty();
+  }
+
+  @Test
+  void answerDoesNotReplaceForce() {
+    stubPlan("DELETE /topic/t", "jobs_removed", true);
+
+    Result result = shell.runWithInput("012", "y\n", "topic", "delete", "t");
+
+    assertThat(result.exitCode()).isEqualTo(1);
+    assertThat(result.err()).contains("Seven are at stake.", "add --force");
+    assertThat(changes()).isEmpty();
+  }
+
+  @Test
+  void changeThatLosesNothingAsksOnlyOnATerminal() {
+    stubPlan("PATCH /topic/t", "keys_moved", false);
+    String[] command = {"topic", "alter", "t", "--partitions", "6"};
+
+    assertThat(shell.runWithInput("012", "n\n", command).err()).contains("[y/N]");
+    assertThat(changes()).isEmpty();
+    shell.run(command);
+    assertThat(changes()).containsExactly("PATCH /topic/t?confirm=seven");
   }
 
   private List<String> changes() {
     return shell.server.received().stream()
-        .filter(request -> !request.body().contains("dry_run"))
+        .filter(request -> !(request.request() + request.body()).contains("dry_run"))
         .map(FakeServer.RecordedRequest::request)
         .filter(line -> !line.startsWith("GET "))
         .toList();
-  }
-
-  @Test
-  void promptsBeforeBrokerStopThatLosesQuorum() {
-    String broker = "{\"id\":%d,\"host\":\"h\",\"port\":1,\"state\":\"%s\",\"directory\":\"d\"}";
-    String cluster =
-        "{\"cluster_id\":\"i\",\"name\":\"c\",\"num_brokers\":3,\"replication_factor\":3,"
-            + "\"durability\":\"survives\",\"log_directory\":\"c\",\"partitions\":3,"
-            + "\"retention_ms\":3600000,\"created_at\":\"x\",\"brokers\":["
-            + broker.replace("%d", "1").replace("%s", "running")
-            + ","
-            + broker.replace("%d", "2").replace("%s", "running")
-            + ","
-            + broker.replace("%d", "3").replace("%s", "THIRD")
-            + "],\"topics\":[{\"name\":\"t\",\"partition_details\":[{\"partition\":0,\"leader\":1,"
-            + "\"replicas\":[1,2,3],\"start_offset\":0,\"end_offset\":0,\"last_stable_offset\":0}]}]}";
-    shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "running"));
-    shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "stopped"));
-    shell.server.stub("POST /cluster/c/brokers/1/stop", 200, "{\"id\":1,\"state\":\"stopped\"}");
-
-    Result keepsQuorum = shell.runWithInput("012", "", "broker", "stop", "c", "1");
-    Result losesQuorum = shell.runWithInput("012", "n\n", "broker", "stop", "c", "1");
-    Result nonInteractive = shell.runWithInput("", "", "broker", "stop", "c", "1");
-
-    assertThat(keepsQuorum.exitCode()).isZero();
-    assertThat(keepsQuorum.err()).isEmpty();
-    assertThat(losesQuorum.exitCode()).isEqualTo(1);
-    assertThat(losesQuorum.err()).contains("1 partitions of cluster c lose their majority");
-    assertThat(nonInteractive.exitCode()).isEqualTo(2);
   }
 }

@@ -154,14 +154,16 @@ class KeyCommandsTest {
 
   @Test
   void nothingIsErasedWithoutConsentOrWithTooManyKeys() {
+    shell.stubPlan("POST /topic/t/erasures", "erase the events of 1 key from topic t");
+
     Result declined = shell.runWithInput("012", "n\n", "topic", "erase", "t", "k");
     Result tooMany =
         shell.runWithInput(
             "", "k\n".repeat(10_001), "topic", "erase", "--yes", "t", "--keys-file", "-");
 
-    assertThat(declined.err()).contains("permanently erase the events of 1 key from t?");
+    assertThat(declined.err()).contains("erase the events of 1 key from topic t?");
     assertThat(tooMany.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(shell.server.received()).isEmpty();
+    assertThat(shell.server.received()).singleElement().asString().contains("dry_run=true");
   }
 
   @ParameterizedTest

@@ -33,7 +33,8 @@ class QueueCommandsTest {
   @Test
   void redriveAndDiscardRequireEitherASelectorOrAll() {
     for (String verb : List.of("redrive", "discard")) {
-      shell.server.stub("POST /queue/q/" + verb, 200, "{\"count\":0}");
+      shell.stubPlan("POST /queue/q/" + verb, verb);
+      shell.server.stub("POST /queue/q/" + verb + "?confirm=c", 200, "{\"count\":0}");
 
       assertThat(shell.run("job", verb, "q").exitCode()).isEqualTo(2);
       assertThat(shell.run("job", verb, "q", "--topic=t").exitCode()).isEqualTo(2);
@@ -44,11 +45,16 @@ class QueueCommandsTest {
 
   @Test
   void changeByConditionsShowsItsCountFirst() {
-    shell.server.stub("POST /queue/q/cancel", 200, "{\"count\":7,\"skipped\":2,\"jobs\":[]}");
+    shell.stubPlan("POST /queue/q/cancel", "cancel", "This would cancel 7 jobs.");
+    shell.server.stub(
+        "POST /queue/q/cancel?confirm=c", 200, "{\"count\":7,\"skipped\":2,\"jobs\":[]}");
 
     assertThat(
-            shell.run("job", "cancel", "--yes", "q", "--state=retrying", "--error=timeout").err())
-        .containsSubsequence("jobs to cancel: 7", "jobs cancelled: 7", "of their state: 2");
+            shell
+                .runWithInput(
+                    "012", "y\n", "job", "cancel", "q", "--state=retrying", "--error=timeout")
+                .err())
+        .containsSubsequence("would cancel 7 jobs", "jobs cancelled: 7", "of their state: 2");
     assertThat(shell.run("job", "cancel", "q", "a", "--key=k").exitCode()).isEqualTo(2);
   }
 

@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Runs CLI commands in this process against a fake server. Not thread-safe. */
 final class Shell implements AutoCloseable {
@@ -33,6 +35,19 @@ final class Shell implements AutoCloseable {
 
   /** The exit code, stdout and stderr of a command. */
   record Result(int exitCode, String out, String err) {}
+
+  /**
+   * Stubs the dry run of a request without a query. Its plan has a consequence for each message.
+   */
+  void stubPlan(String request, String action, String... messages) {
+    String consequences =
+        Stream.of(messages)
+            .map("{\"kind\":\"k\",\"count\":1,\"message\":\"%s\"}"::formatted)
+            .collect(Collectors.joining(","));
+    String plan =
+        "{\"plan\":{\"action\":\"%s\",\"consequences\":[%s],\"needs_force\":false,\"confirmation\":\"c\"}}";
+    server.stub(request + "?dry_run=true", 200, plan.formatted(action, consequences));
+  }
 
   Shell withEnv(String variable, String value) {
     environment.put(variable, value);

@@ -64,9 +64,9 @@ public final class ApplyCommand extends AdminCommand {
     Plan plan = result.plan();
     if (plan != null) {
       printConsequences(plan);
-      if (plan.needsForce() && !isForced) {
-        throw CommandFailure.failed("these changes can delete data, and require " + FORCE);
-      }
+    }
+    if (isDryRun && result.canLoseData() && !isForced) {
+      throw CommandFailure.failed("these changes can delete data, and require " + FORCE);
     }
   }
 

@@ -15,10 +15,13 @@ public record PlanReview(PlanOptions options, When when, boolean isForced) {
    */
   private static final Set<String> LOSSES = Set.of("retention_shortened", "jobs_filtered");
 
+  /** The consequences that change nothing. */
+  private static final Set<String> REMARKS = Set.of("jobs_skipped", "queue_paused");
+
   /** When a command asks. */
   public enum When {
     ALWAYS,
-    /** Unless the plan is empty. */
+    /** Unless nothing would change. */
     IF_AFFECTED,
     /** If something is lost. A terminal is also asked about effects other than changed jobs. */
     IF_LOSSY
@@ -43,7 +46,7 @@ public record PlanReview(PlanOptions options, When when, boolean isForced) {
     List<String> kinds = plan.consequences().stream().map(Plan.Consequence::kind).toList();
     return switch (when) {
       case ALWAYS -> true;
-      case IF_AFFECTED -> !kinds.isEmpty();
+      case IF_AFFECTED -> !REMARKS.containsAll(kinds);
       case IF_LOSSY ->
           plan.needsForce()
               || kinds.stream()

@@ -386,7 +386,7 @@ class HostileEventsIT {
 
   /** Starts to compact a topic, and waits until its first event is gone. */
   private Optional<JsonNode> compact(String topic) throws Exception {
-    ObjectNode change = Api.object();
+    ObjectNode change = Api.object().put("force", true);
     change.putObject("configs").put("cleanup.policy", "compact").put("max.compaction.lag.ms", 1000);
     api.patch("/topic/" + topic, change).expect(200);
     return await()

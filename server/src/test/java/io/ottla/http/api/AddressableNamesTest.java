@@ -6,6 +6,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Queue;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
@@ -36,7 +37,7 @@ class AddressableNamesTest {
         .send(
             "POST",
             "/incoming-webhook",
-            named + "'topic':'$','provider':'github','secret':'0123456789abcdef'}")
+            named + "'topic':'$','verification':'github','secret':'0123456789abcdef'}")
         .invalid("name");
     queue.send("POST", "/topic", named + "'partitions':1}").invalid("name");
     queue.send("POST", "/cluster", named + "'num_brokers':1}").invalid("name");

@@ -196,6 +196,7 @@ class PlansTest {
         "majority_lost=1!");
 
     assertThat(states.get()).isEqualTo(List.of("running", "stopped", "stopped"));
+    queue.send("POST", "/cluster/three/brokers/1/stop", "").ok(200);
     JsonNode inOutage = plan("DELETE", "/cluster/three", "");
     assertThat(PlanAssertions.summarize(inOutage)).isEqualTo("not_counted=1");
     queue

@@ -296,7 +296,7 @@ class ResponseJsonTest {
     assertThat(
             json(
                 new TopicRoutes.TopicListJson(
-                    topics.stream().map(TopicJson::of).toList(), Optional.empty())))
+                    topics.stream().map(TopicJson::of).toList(), List.of(), Optional.empty())))
         .isEqualTo(
             """
             {"topics":[{"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
@@ -396,6 +396,7 @@ class ResponseJsonTest {
             json(
                 new TopicRoutes.TopicSummaryListJson(
                     List.of(TopicSummaryJson.of(measured), TopicSummaryJson.of(unknown)),
+                    List.of(),
                     Optional.empty())))
         .isEqualTo(
             """

@@ -65,6 +65,26 @@ final class RouteSamples {
         404 incoming_webhook_not_found ?cluster=none
         404 incoming_webhook_not_found /ingest/none
       [read:mine]
+      GET /cluster
+        400 invalid_request:limit ?limit=0
+      GET /topic
+        400 invalid_request:limit ?limit=0
+      GET /producer
+        400 invalid_request:limit ?limit=0
+      GET /transaction
+        400 invalid_request:limit ?limit=0
+      GET /consumer
+        400 invalid_request:limit ?limit=0
+      GET /group
+        400 invalid_request:limit ?limit=0
+      GET /queue
+        400 invalid_request:limit ?limit=0
+      GET /webhook
+        400 invalid_request:limit ?limit=0
+      GET /incoming-webhook
+        400 invalid_request:limit ?limit=0
+      GET /schedule
+        400 invalid_request:limit ?limit=0
       GET /caller
         400 invalid_request:cluster ?cluster=none
       GET /events?topic=mine&partition=0&offset=0

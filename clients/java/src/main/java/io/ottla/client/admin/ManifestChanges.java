@@ -55,9 +55,10 @@ public record ManifestChanges(
 
   /** {@return whether any change can delete events or pending jobs} */
   public boolean canLoseData() {
-    return changes.stream()
-        .flatMap(change -> change.fields().stream())
-        .anyMatch(FieldChange::dataLoss);
+    return (plan != null && plan.needsForce())
+        || changes.stream()
+            .flatMap(change -> change.fields().stream())
+            .anyMatch(FieldChange::dataLoss);
   }
 
   static ManifestChanges of(Fields fields) {

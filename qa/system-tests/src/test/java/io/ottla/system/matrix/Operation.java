@@ -50,12 +50,15 @@ enum Operation {
       }
       case COMPACTION -> {
         forEach(features, Feature::allowCompaction);
-        forEach(features, feature -> feature.topic.alter("{'cleanup_policy':'compact'}"));
+        forEach(
+            features, feature -> feature.topic.alter("{'cleanup_policy':'compact','force':true}"));
       }
       case DELETE_RECORDS -> forEach(features, feature -> feature.topic.deleteEvents());
       case RECREATE_TOPIC -> forEach(features, feature -> feature.topic.recreate());
       case ADD_PARTITIONS ->
-          forEach(features, feature -> feature.topic.alter("{'partitions':3}").expect(200));
+          forEach(
+              features,
+              feature -> feature.topic.alter("{'partitions':3,'force':true}").expect(200));
       case RESTORE -> forEach(features, feature -> feature.topic.backUpAndRestore(""));
       case RESTORE_CLUSTER -> server.loseDiskAndRestore();
       case OFFLOAD -> {
