@@ -28,8 +28,9 @@ class ConfirmationPromptTest {
         """
         {"plan":{"cluster":"main","action":"do it","consequences":[{"kind":"%s","count":7,"message":"Seven are at stake."}],\
         "needs_force":%s,"confirmation":"seven"}}\
-        """;
-    shell.server.stub(request + "?*", 200, plan.formatted(kind, needsForce));
+        """
+            .formatted(kind, needsForce);
+    shell.server.stub(request + "?*", 200, plan);
   }
 
   @ParameterizedTest

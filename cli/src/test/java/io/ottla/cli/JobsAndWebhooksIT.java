@@ -66,7 +66,7 @@ class JobsAndWebhooksIT {
     assertThat(
             run(
                 "queue alter paced --rate-limit unlimited --max-in-flight unlimited --no-fair"
-                    + " --priorities paced=0"))
+                    + " --max-per-key unlimited --priorities paced=0"))
         .doesNotContain("rate limit", "max in flight", "priority", "fair", "max per key");
   }
 

@@ -44,9 +44,11 @@ final class Shell implements AutoCloseable {
         Stream.of(messages)
             .map("{\"kind\":\"k\",\"count\":1,\"message\":\"%s\"}"::formatted)
             .collect(Collectors.joining(","));
-    String plan =
-        "{\"plan\":{\"action\":\"%s\",\"consequences\":[%s],\"needs_force\":false,\"confirmation\":\"c\"}}";
-    server.stub(request + "?dry_run=true", 200, plan.formatted(action, consequences));
+    server.stub(
+        request + "?dry_run=true",
+        200,
+        "{\"plan\":{\"action\":\"%s\",\"consequences\":[%s],\"needs_force\":false,\"confirmation\":\"c\"}}"
+            .formatted(action, consequences));
   }
 
   Shell withEnv(String variable, String value) {

@@ -167,6 +167,19 @@ public record Permissions(
         : new Claimant(owner.id(), BULK_PERCENT);
   }
 
+  /**
+   * Returns whether a read or erase grant reveals the name of a topic. One with a filter does so
+   * only for the topic that it names exactly, because its pattern may cover the topics of other end
+   * users.
+   */
+  public boolean revealsTopic(String cluster, String topic) {
+    return grants.stream()
+        .filter(grant -> grant.filter().isEmpty() || grant.topic().text().equals(topic))
+        .anyMatch(grant ->
+            (grant.action() == Action.READ || grant.action() == Action.ERASE)
+                && grant.covers(grant.action(), Optional.of(cluster), Optional.of(topic)));
+  }
+
   /** Returns whether there is neither a role nor a grant. */
   public boolean isEmpty() {
     return role.isEmpty() && grants.isEmpty();

@@ -10,7 +10,6 @@ import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Topic;
 import java.util.HashMap;
@@ -113,22 +112,14 @@ public final class DescribeTopics {
    */
   public List<TopicName> listUndescribed(Optional<String> clusterName) {
     Permissions permissions = authorization.permissions();
-    List<Action> granted =
-        Stream.of(Action.READ, Action.ERASE).filter(permissions::hasGrant).toList();
-    if (granted.isEmpty()) {
-      return List.of();
-    }
+
     return deployment.onlineClusters().stream()
         .filter(cluster -> clusterName.map(cluster.name()::equals).orElse(true))
         .flatMap(cluster ->
             cluster.view().topics().stream()
                 .map(topic -> new TopicName(cluster.name(), topic.name())))
         .filter(topic -> !authorization.allowsTopic(topic.cluster(), topic.name()))
-        .filter(topic ->
-            granted.stream()
-                .anyMatch(action ->
-                    permissions.allows(
-                        action, Optional.of(topic.cluster()), Optional.of(topic.name()))))
+        .filter(topic -> permissions.revealsTopic(topic.cluster(), topic.name()))
         .toList();
   }
 }

@@ -294,7 +294,7 @@ class SchemaRegistryTest {
         ci POST subjects/shared%2Fa/versions {'schema':'`int`'} => 200
         ci POST subjects/orders-value/versions {'schema':'`long`'} => 403
         ci GET subjects/orders-value/versions => 200 [1]
-        ci GET /topic => 403
+        ci GET /topic/orders => 403
         root PUT mode/shared%2Fb {'mode':'IMPORT'} => 200
         ci POST subjects/shared%2Fb/versions {'schema':'`int`','id':99} => 403
         """);

@@ -85,4 +85,14 @@ record ClusterClient(Transport transport, @Nullable String cluster) {
       }
     }
   }
+
+  /** Lists the summary view of a resource, such as {@code topic}. */
+  <T> List<T> listSummaries(String resource, Function<Fields, T> parser) {
+    return listAll(() -> Request.get(resource).query("view", "summary"), resource + "s", parser);
+  }
+
+  /** Lists a resource, such as {@code topic}. */
+  <T> List<T> list(String resource, Function<Fields, T> parser) {
+    return listAll(() -> Request.get(resource), resource + "s", parser);
+  }
 }

@@ -7,7 +7,6 @@ import io.ottla.client.ServerAddress;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
-import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 @Experimental
 public final class OttlaAdmin implements AutoCloseable {
-  private static final Duration TIMEOUT = ClusterClient.TIMEOUT;
-  private static final int NOT_READY = 503;
 
   private final Transport transport;
 
@@ -86,7 +82,7 @@ public final class OttlaAdmin implements AutoCloseable {
 
   /** {@return the clusters, sorted by name and without their topics} */
   public List<ClusterDescription> listClusters() {
-    return listAll(null, "cluster", ClusterDescription::of);
+    return in(null).list("cluster", ClusterDescription::of);
   }
 
   /**
@@ -187,7 +183,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for all clusters
    */
   public List<QueueDescription> listQueues(@Nullable String cluster) {
-    return listAll(cluster, "queue", QueueDescription::of);
+    return in(cluster).list("queue", QueueDescription::of);
   }
 
   /**
@@ -222,10 +218,7 @@ public final class OttlaAdmin implements AutoCloseable {
    *     request then fails with {@code data_loss_not_allowed}
    */
   public void deleteQueue(@Nullable String cluster, String queue, boolean force) {
-    delete(
-        Request.delete("queue", queue)
-            .query("cluster", cluster)
-            .query("force", force ? true : null));
+    in(cluster).delete(Request.delete("queue", queue).query("force", force ? true : null));
   }
 
   /**
@@ -234,7 +227,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null to let the server choose
    */
   public Jobs jobs(@Nullable String cluster) {
-    return new Jobs(new ClusterClient(transport, cluster));
+    return new Jobs(in(cluster));
   }
 
   /**
@@ -243,7 +236,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null to let the server choose
    */
   public Erasures erasures(@Nullable String cluster) {
-    return new Erasures(new ClusterClient(transport, cluster));
+    return new Erasures(in(cluster));
   }
 
   /**
@@ -252,7 +245,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null to let the server choose
    */
   public Webhooks webhooks(@Nullable String cluster) {
-    return new Webhooks(new ClusterClient(transport, cluster));
+    return new Webhooks(in(cluster));
   }
 
   /**
@@ -261,7 +254,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null to let the server choose
    */
   public IncomingWebhooks incomingWebhooks(@Nullable String cluster) {
-    return new IncomingWebhooks(new ClusterClient(transport, cluster));
+    return new IncomingWebhooks(in(cluster));
   }
 
   /**
@@ -270,7 +263,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null to let the server choose
    */
   public Schedules schedules(@Nullable String cluster) {
-    return new Schedules(new ClusterClient(transport, cluster));
+    return new Schedules(in(cluster));
   }
 
   /**
@@ -302,7 +295,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for the topics of all clusters
    */
   public List<TopicDescription> listTopics(@Nullable String cluster) {
-    return listAll(cluster, "topic", TopicDescription::of);
+    return in(cluster).list("topic", TopicDescription::of);
   }
 
   /**
@@ -311,7 +304,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for the topics of all clusters
    */
   public List<TopicTotals> listTopicTotals(@Nullable String cluster) {
-    return listSummaries(cluster, "topic", TopicTotals::of);
+    return in(cluster).listSummaries("topic", TopicTotals::of);
   }
 
   /**
@@ -346,10 +339,7 @@ public final class OttlaAdmin implements AutoCloseable {
    *     letters. Otherwise the request then fails with {@code data_loss_not_allowed}
    */
   public void deleteTopic(@Nullable String cluster, String topic, boolean force) {
-    delete(
-        Request.delete("topic", topic)
-            .query("cluster", cluster)
-            .query("force", force ? true : null));
+    in(cluster).delete(Request.delete("topic", topic).query("force", force ? true : null));
   }
 
   /**
@@ -399,7 +389,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for the groups of all clusters
    */
   public List<GroupListing> listGroups(@Nullable String cluster) {
-    return listSummaries(cluster, "group", GroupListing::of);
+    return in(cluster).listSummaries("group", GroupListing::of);
   }
 
   /**
@@ -428,7 +418,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for the transactions of all clusters
    */
   public List<TransactionListing> listTransactions(@Nullable String cluster) {
-    return listAll(cluster, "transaction", TransactionListing::of);
+    return in(cluster).list("transaction", TransactionListing::of);
   }
 
   /**
@@ -623,15 +613,15 @@ public final class OttlaAdmin implements AutoCloseable {
             .field("offset", offset));
   }
 
+  private CommittedOffsets commit(Request request) {
+    return CommittedOffsets.of(send(request));
+  }
+
   private static Request resetRequest(@Nullable String cluster, String group, String topic) {
     return Request.post("offset")
         .field("cluster", cluster)
         .field("group", group)
         .field("topic", topic);
-  }
-
-  private CommittedOffsets commit(Request request) {
-    return CommittedOffsets.of(send(request));
   }
 
   /**
@@ -646,7 +636,7 @@ public final class OttlaAdmin implements AutoCloseable {
 
   /** {@return all tokens, without their secrets} Requires the admin role. */
   public List<TokenDescription> listTokens() {
-    return listAll(null, "token", TokenDescription::of);
+    return in(null).list("token", TokenDescription::of);
   }
 
   /**
@@ -675,28 +665,12 @@ public final class OttlaAdmin implements AutoCloseable {
    * @throws OttlaException if the server does not respond or returns an error
    */
   public void checkLive() {
-    requireStatus(send(Request.get("health", "live")), "live");
+    Readiness.requireStatus(send(Request.get("health", "live")), "live");
   }
 
   /** {@return whether every Raft group of every cluster has a leader, with the reasons if not} */
   public Readiness readiness() {
-    try {
-      Fields health = send(Request.get("health", "ready"));
-      requireStatus(health, "ready");
-      return new Readiness(List.of(), health.texts("warnings"));
-    } catch (OttlaException e) {
-      if (e.status() != NOT_READY || e.code().equals("bad_response")) {
-        throw e;
-      }
-      List<String> reasons = new Fields(e.attributes()).texts("reasons");
-      return new Readiness(reasons.isEmpty() ? List.of(e.getMessage()) : reasons, List.of());
-    }
-  }
-
-  private static void requireStatus(Fields health, String expected) {
-    if (!expected.equals(health.optionalText("status"))) {
-      throw Response.malformed("The response is not that of Ottla's health check.", null);
-    }
+    return Readiness.of(() -> send(Request.get("health", "ready")));
   }
 
   /** {@return the operations on manifests, which are usable until this client is closed} */
@@ -704,24 +678,16 @@ public final class OttlaAdmin implements AutoCloseable {
     return new Manifests(transport);
   }
 
-  private <T> List<T> listAll(
-      @Nullable String cluster, String resource, Function<Fields, T> parser) {
-    return new ClusterClient(transport, cluster)
-        .listAll(() -> Request.get(resource), resource + "s", parser);
-  }
-
-  private <T> List<T> listSummaries(
-      @Nullable String cluster, String resource, Function<Fields, T> parser) {
-    return new ClusterClient(transport, cluster)
-        .listAll(() -> Request.get(resource).query("view", "summary"), resource + "s", parser);
+  private ClusterClient in(@Nullable String cluster) {
+    return new ClusterClient(transport, cluster);
   }
 
   private Fields send(Request request) {
-    return transport.call(request.timeout(TIMEOUT), Fields::of);
+    return in(null).send(request);
   }
 
   private void delete(Request request) {
-    transport.call(request.timeout(TIMEOUT), Response::requireNoContent);
+    in(null).delete(request);
   }
 
   @Override
