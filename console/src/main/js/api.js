@@ -66,7 +66,7 @@ function withQuery(path, parameters = {}) {
     }
   }
   const text = query.toString();
-  return text ? `${path}?${text}` : path;
+  return text ? `${path}${path.includes('?') ? '&' : '?'}${text}` : path;
 }
 
 /**
@@ -193,7 +193,9 @@ export function newIdempotencyKey() {
   return { 'Idempotency-Key': `console-${words.map((word) => word.toString(16).padStart(8, '0')).join('')}` };
 }
 
-/** Builds a path from segments, URL-encoding each. */
+/** Builds a path from segments, URL-encoding each. A name that a browser or proxy would resolve, such as `..`, goes into the query. */
 export function pathOf(...parts) {
-  return '/' + parts.map(encodeURIComponent).join('/');
+  const dotted = parts.find((part) => /(^|\/)\.\.?(\/|$)/.test(part));
+  const path = '/' + parts.map((part) => (part === dotted ? '-' : encodeURIComponent(part))).join('/');
+  return withQuery(path, { path_name: dotted });
 }

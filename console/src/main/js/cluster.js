@@ -42,7 +42,11 @@ export function Clusters() {
 /** A card for each cluster, which links to its view. */
 export function ClusterCards({ clusters }) {
   return clusters.length === 0
-    ? h('p', { class: 'empty' }, 'No clusters yet. Creating the first topic also creates the cluster “main”.')
+    ? h(
+        'p',
+        { class: 'empty' },
+        canOperate() ? 'No clusters yet. Creating the first topic also creates the cluster “main”.' : 'No cluster is visible to you.',
+      )
     : h(
         'div',
         { class: 'cards' },

@@ -17,7 +17,7 @@ import { QUEUE_COLUMNS } from './queues.js';
 import { QuorumStatus } from './quorum.js';
 import { link, navigate } from './route.js';
 import { Rows } from './table.js';
-import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
+import { CreateTopic, OtherTopics, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
 import { Badge, Dialog, ErrorNotice, Field, Form, IfPermitted, LimitField, Loaded, Notice, Section, Stats, useFields, View } from './ui.js';
 import { WebhookConditions } from './webhooks.js';
@@ -31,10 +31,8 @@ export function Overview() {
   const live = useLive((signal) => getAll('/cluster', 'clusters', {}, signal), []);
   const deployment = useLive((signal) => get('/node', {}, signal), []);
   const hasSeveralNodes = deployment.value?.nodes.length > 1;
-  const topics = useLive(
-    async (signal) => (await getAll('/topic', 'topics', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal),
-    [],
-  );
+  const list = useLive((signal) => getAll('/topic', 'topics', { view: 'summary' }, signal), []);
+  const topics = { ...list, value: list.value && list.value.topics.filter((topic) => !topic.internal) };
   const groups = useLive(async (signal) => (await getAll('/group', 'groups', { view: 'summary' }, signal)).groups, []);
   const queueHealth = useQueueHealth();
   const create = (resource, kind) =>
@@ -43,6 +41,7 @@ export function Overview() {
     View,
     { title: 'Overview', actions: create('topic', 'main') },
     h(Problems, { healthyText: topics.value?.length === 0 ? 'The server is ready.' : 'All topics are available.' }),
+    h(OtherTopics, { topics: list.value?.other_topics }),
     hasSeveralNodes && h(QuorumStatus, { nodes: deployment.value.nodes, onRecovered: deployment.reload }),
     h(Loaded, { live }, ({ clusters }) => [
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),

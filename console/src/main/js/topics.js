@@ -7,8 +7,8 @@ import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { useQueueHealth, withQueueLag } from './queue-health.js';
 import { link, navigate, useRoute } from './route.js';
-import { clusterColumn, Table } from './table.js';
-import { Dialog, Field, Form, LimitField, Loaded, QueryCheckbox, useFields, View } from './ui.js';
+import { clusterColumn, Rows, Table } from './table.js';
+import { Dialog, Field, Form, LimitField, Loaded, QueryCheckbox, Section, useFields, View } from './ui.js';
 
 const COMPRESSIONS = [{ value: '', label: 'Default' }, 'lz4', 'zstd', 'snappy', 'gzip', 'none'];
 const CLEANUPS = [
@@ -44,6 +44,13 @@ const DETAILS = [
   },
 ];
 
+/** Links to the topics that the user may use, but whose statistics they may not see. Renders nothing if there are none. */
+export function OtherTopics({ topics }) {
+  const columns = [TOPIC_COLUMNS[0], { name: 'cluster', value: (topic) => topic.cluster }];
+  const keyOf = (topic) => `${topic.cluster}/${topic.name}`;
+  return topics && h(Section, { title: 'Your topics' }, h(Rows, { label: 'Your topics', columns, rows: topics, keyOf }));
+}
+
 /** The list of topics. */
 export function Topics() {
   const { query } = useRoute();
@@ -60,7 +67,11 @@ export function Topics() {
         canOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic'),
       ],
     },
-    h(Loaded, { live }, ({ topics }) => {
+    h(OtherTopics, { topics: live.value?.other_topics }),
+    h(Loaded, { live }, ({ topics, other_topics: others }) => {
+      if (others && topics.length === 0) {
+        return null;
+      }
       const shown = withQueueLag(topics, queueHealth.value).filter((topic) => !topic.internal || query.internal === 'true');
       return h(
         Table,

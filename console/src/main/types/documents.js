@@ -208,6 +208,7 @@ var Plan;
  * @typedef {{clusters: !Array<!ClusterDocument>, offline: (!Array<!OfflineCluster>|undefined), nodes: !Array<!NodeDocument>,
  *   moves: !Array<!ReassignmentDocument>,
  *   waiting: !Array<!WaitingMove>,
+ *   other_topics: (!Array<{cluster: string, name: string}>|undefined),
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
  *   authentication: string, owner: string, permissions: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}

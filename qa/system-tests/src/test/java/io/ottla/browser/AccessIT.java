@@ -285,7 +285,7 @@ class AccessIT {
     assertThat(console.link("visible")).isVisible();
     console.checkAppearance("overview-narrow-token");
     console.open("topics");
-    assertThat(console.rows("Topics")).hasCount(1);
+    assertThat(console.rows("Your topics")).hasCount(1);
     console.link("visible").click();
     assertThat(console.rows("Events, newest first")).hasCount(1);
     assertThat(console.page().getByRole(AriaRole.ALERT)).hasCount(0);

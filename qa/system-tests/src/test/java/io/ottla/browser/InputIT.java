@@ -128,4 +128,13 @@ class InputIT {
     assertThat(error).not().containsText("REDACTED");
     console.click("Close");
   }
+
+  @Test
+  void nameOfDotsIsRequestedInsteadOfTheParentPath() {
+    console.allowFailedRequests();
+
+    console.open("queue/c1/..");
+
+    assertThat(console.text("queue_not_found")).isVisible();
+  }
 }
