@@ -15,9 +15,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,6 +140,17 @@ final class QueueScan {
     return keys == null ? PackedRangeSet.EMPTY : keys.backlog().jobs;
   }
 
+  /** Returns each {@link Match#keyHash} whose new jobs join the {@link KeyBacklog}. */
+  Set<Long> keysWithBacklog() {
+    if (keys == null || backlog().eventCount() == 0) {
+      return Set.of();
+    }
+    return keys.chains().chains().stream()
+        .filter(chain -> chain.backlogCount > 0)
+        .map(chain -> chain.keyHash == Scan.SHARED_KEY ? Scan.NO_KEY : chain.keyHash)
+        .collect(Collectors.toSet());
+  }
+
   /** Returns the sets of the jobs that wait for their key or are set aside. */
   List<PackedRangeSet> heldBackSets() {
     return List.of(blocked, backlog(), delayed.jobs);
@@ -217,13 +230,15 @@ final class QueueScan {
     long endOffset = found.endOffset();
     List<Match> admitted = new ArrayList<>();
     List<Match> cleared = new ArrayList<>();
+    var run = new BacklogRun(keysWithBacklog()::contains);
+    long maxEvents = admission.maxEvents();
     for (Match match : found.matches()) {
       if (match.offset() < state.cursor.nextOffset()
           || state.cursor.excluded.overlaps(match.offset(), match.offset() + 1)) {
         continue;
       }
-      boolean hasSpace =
-          admitted.size() + (state.isLegacy ? 0 : cleared.size()) < admission.maxEvents();
+      maxEvents += !isCleared(match) && run.tryExtend(match) ? 1 : 0;
+      boolean hasSpace = admitted.size() + (state.isLegacy ? 0 : cleared.size()) < maxEvents;
       if (isCleared(match) && (hasSpace || state.isLegacy)) {
         cleared.add(match);
       } else if (hasSpace && state.requeued.eventCount() == 0) {

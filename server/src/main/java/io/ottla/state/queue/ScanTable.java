@@ -93,9 +93,15 @@ public final class ScanTable {
    * A queue's need for a scan of its own.
    *
    * @param endOffset the exclusive end of the offsets to scan
-   * @param maxMatches the number of matches for which the queue has space
+   * @param maxMatches the number of matches for which the queue has space, apart from those that
+   *     lengthen a {@link BacklogRun}
    */
-  public record Request(ScannedQueue queue, long fromOffset, long endOffset, long maxMatches) {}
+  public record Request(
+      ScannedQueue queue,
+      long fromOffset,
+      long endOffset,
+      long maxMatches,
+      Set<Long> keysWithBacklog) {}
 
   /**
    * What the leader is to scan in a partition.
@@ -174,7 +180,13 @@ public final class ScanTable {
           partition.runnable.addLast(queue);
         }
         long space = memory.eventsToScan(queue);
-        detached.add(new Request(ScannedQueue.of(queue), queue.nextOffset(), endOffset, space));
+        detached.add(
+            new Request(
+                ScannedQueue.of(queue),
+                queue.nextOffset(),
+                endOffset,
+                space,
+                queue.keysWithBacklog()));
       } else if (rescan == null) {
         partition.runnable.addLast(queue);
         rescan = rescanRequest(queue);
@@ -252,7 +264,8 @@ public final class ScanTable {
       }
     }
     // The matches include events between the ranges, which need no space.
-    return new Request(ScannedQueue.of(queue), ranges.getFirst().first(), endOffset, NEVER);
+    return new Request(
+        ScannedQueue.of(queue), ranges.getFirst().first(), endOffset, NEVER, Set.of());
   }
 
   /** Returns whether a queue is open in a partition and shares its position. */

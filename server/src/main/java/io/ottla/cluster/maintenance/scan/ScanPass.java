@@ -6,6 +6,7 @@ import io.ottla.cluster.maintenance.scan.QueueFilters.CompiledRules;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
+import io.ottla.state.queue.BacklogRun;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
@@ -28,8 +29,10 @@ import org.jspecify.annotations.Nullable;
  * exceeded the {@link PassQuota}. The pass skips the offsets that no remaining queue needs.
  */
 final class ScanPass extends LogPass {
-  /** Bounds the size of the command. Each match and each queue that has left counts. */
-  private static final int MAX_RESULTS = 5000;
+  /** These bound the size of the command, by its matches and by the queues that it lists. */
+  private static final int MAX_MATCHES = 20_000;
+
+  private static final int MAX_QUEUES = 5000;
 
   private final String topic;
   private final QueueFilters filters;
@@ -40,7 +43,7 @@ final class ScanPass extends LogPass {
   private final ValueDecoder valueDecoder;
 
   /** The requests that have not left the pass, by source id. */
-  private final Map<Long, Request> openRequests = new HashMap<>();
+  private final Map<Long, OpenRequest> openRequests = new HashMap<>();
 
   /** The offsets at which queues have left the pass. */
   private final Map<Long, Long> endOffsets = new HashMap<>();
@@ -50,7 +53,20 @@ final class ScanPass extends LogPass {
 
   private final Map<Long, List<Match>> matches = new LinkedHashMap<>();
 
-  private int resultCount;
+  private int matchCount;
+
+  /** A request, and the number of further matches for which its queue has space. */
+  private static final class OpenRequest {
+    final long fromOffset;
+    final BacklogRun run;
+    long space;
+
+    OpenRequest(Request request) {
+      this.fromOffset = request.fromOffset();
+      this.run = new BacklogRun(request.keysWithBacklog()::contains);
+      this.space = request.maxMatches();
+    }
+  }
 
   /**
    * Creates a pass.
@@ -75,14 +91,15 @@ final class ScanPass extends LogPass {
     this.attachedFrom = attachedFrom;
     this.isAttached = isAttached;
     for (Request request : requests) {
-      openRequests.put(request.queue().sourceId(), request);
+      openRequests.put(request.queue().sourceId(), new OpenRequest(request));
       attached.put(request.queue().sourceId(), false);
     }
   }
 
   @Override
   boolean isSatisfied() {
-    return resultCount + endOffsets.size() >= MAX_RESULTS
+    return matchCount >= MAX_MATCHES
+        || matches.size() >= MAX_QUEUES
         || (openRequests.isEmpty() && nextOffset < attachedFrom);
   }
 
@@ -141,8 +158,8 @@ final class ScanPass extends LogPass {
 
   private void skipToNextQueue() {
     long neededFrom = attachedFrom;
-    for (Request request : openRequests.values()) {
-      neededFrom = Math.min(neededFrom, request.fromOffset());
+    for (OpenRequest request : openRequests.values()) {
+      neededFrom = Math.min(neededFrom, request.fromOffset);
     }
     nextOffset = Math.clamp(neededFrom, nextOffset, endOffset);
   }
@@ -156,9 +173,9 @@ final class ScanPass extends LogPass {
   }
 
   private boolean takesPart(long sourceId, long offset) {
-    Request request = openRequests.get(sourceId);
+    OpenRequest request = openRequests.get(sourceId);
     return request != null
-        ? offset >= request.fromOffset()
+        ? offset >= request.fromOffset
         : offset >= attachedFrom && attached.computeIfAbsent(sourceId, isAttached::test);
   }
 
@@ -186,11 +203,10 @@ final class ScanPass extends LogPass {
   }
 
   private void add(long sourceId, Match match) {
-    List<Match> ofQueue = matches.computeIfAbsent(sourceId, _ -> new ArrayList<>());
-    ofQueue.add(match);
-    resultCount++;
-    Request request = openRequests.get(sourceId);
-    if (request != null && ofQueue.size() >= request.maxMatches()) {
+    matches.computeIfAbsent(sourceId, _ -> new ArrayList<>()).add(match);
+    matchCount++;
+    OpenRequest request = openRequests.get(sourceId);
+    if (request != null && !request.run.tryExtend(match) && --request.space <= 0) {
       leave(sourceId, match.offset() + 1);
     }
   }

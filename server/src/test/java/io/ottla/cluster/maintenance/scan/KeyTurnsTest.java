@@ -74,6 +74,23 @@ class KeyTurnsTest {
     assertThat(partition.usedBytes(StateKind.QUEUE_STATE)).isLessThan(LIMIT_BYTES / 4);
   }
 
+  @ParameterizedTest
+  @CsvSource({"fair,1", "fair,10", "key,1", "key,10"})
+  void oneScanPassesAFloodOfKeysThatHaveBacklogs(String kind, int keys) throws IOException {
+    open(kind, 0);
+    flood(keys);
+    partition.scan();
+    flood(keys);
+    partition.publish("small");
+
+    for (Scan scan : partition.planScans(false)) {
+      partition.apply(0, scan);
+    }
+
+    assertThat(partition.take(QUEUE, keys + 1)).contains(2L * FLOOD);
+    assertThat(partition.usedBytes(StateKind.QUEUE_STATE)).isLessThan(LIMIT_BYTES / 4);
+  }
+
   /** With order by key, a key misses a round that begins while its job is in flight. */
   @ParameterizedTest
   @CsvSource({"fair,299", "key,225"})
