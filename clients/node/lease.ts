@@ -20,6 +20,11 @@ export class QueueClient {
   }
 }
 
+/** Marks the leases whose tokens a response lists as lost. */
+export function markLost(leases: Lease[], lost: string[]): void {
+  for (const lease of leases) if (lost.includes(lease.token)) lease.markLost();
+}
+
 /** The lease on one event. It is lost only if the server says so, or at the time limit, so it can outlast an outage. */
 export class Lease {
   readonly #queue: QueueClient;

@@ -1,13 +1,16 @@
 import type { StoredEvent } from './events.js';
-import type { AckResponse, Lease, QueueClient } from './lease.js';
+import { type AckResponse, type Lease, markLost, type QueueClient } from './lease.js';
 import type { StopConditions } from './stop-conditions.js';
 import { type Send, sleep } from './transport.js';
 
 export type LeasedEvent<T> = StoredEvent<T> & { delivery: number; lease: string };
-export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[]; idle?: boolean };
+export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[]; idle?: boolean; take_ahead?: boolean };
 
-/** The loops that share a request. The nth gets its nth event. */
-type Batch<T> = { finished: Lease[]; response: Promise<TakeResponse<T> | undefined>; endLinger(): void };
+/** A loop's part in a request: the leases to accept, and the number of events that it asks for. */
+type Member = { finished: Lease[]; wanted: number };
+
+/** The loops that share a request. Each gets an equal part of its events. */
+type Batch<T> = { members: Member[]; response: Promise<TakeResponse<T> | undefined>; endLinger(): void };
 
 /** Short, because the response reports lost leases, and other loops may be waiting for it. */
 const ACCEPTING_POLL_MS = 2000;
@@ -46,20 +49,23 @@ export class TakeCombiner<T> {
   }
 
   /**
-   * Polls once for a loop's next event. Resolves to at most one event, or to undefined if the worker stops before the server responds.
+   * Polls once for a loop's next events. Resolves to undefined if the worker stops before the server responds.
    *
-   * @param partition the `partitionOf` the event that the loop's last poll returned, if any
-   * @param finished the lease of that event, if it is to be accepted
+   * @param partition the `partitionOf` the events that the loop's last poll returned, if any
+   * @param finished the leases to accept
+   * @param wanted the maximum number of events. Without a lease to accept, it is 1
    */
-  async take(partition?: string, finished?: Lease): Promise<TakeResponse<T> | undefined> {
+  async take(partition: string | undefined, finished: Lease[], wanted: number): Promise<TakeResponse<T> | undefined> {
     if (partition === undefined) return this.#poll([]);
-    const batch = this.#openBatches.get(partition) ?? (finished && this.#openBatch(partition));
+    const batch = this.#openBatches.get(partition) ?? (finished.length > 0 && this.#openBatch(partition));
     // A quick handler ends before the event loop has read the responses that arrived together with its own.
     if (this.#addRunning(partition, -1) === 0 && batch) setImmediate(() => this.#runningCounts.has(partition) || batch.endLinger());
-    if (!batch || !finished) return this.#poll([]);
-    const index = batch.finished.push(finished) - 1;
+    if (!batch || finished.length === 0) return this.#poll([]);
+    const index = batch.members.push({ finished, wanted }) - 1;
     const response = await batch.response;
-    return response && { ...response, events: response.events.slice(index, index + 1) };
+    if (!response) return undefined;
+    const startOf = (member: number) => Math.ceil((member * response.events.length) / batch.members.length);
+    return { ...response, events: response.events.slice(startOf(index), startOf(index + 1)) };
   }
 
   /**
@@ -78,15 +84,15 @@ export class TakeCombiner<T> {
   }
 
   #openBatch(partition: string): Batch<T> {
-    const finished: Lease[] = [];
+    const members: Member[] = [];
     const { promise: lingered, resolve: endLinger } = Promise.withResolvers<void>();
     const timer = setTimeout(endLinger, LINGER_MS);
     const response = lingered.then(() => {
       clearTimeout(timer);
       this.#openBatches.delete(partition);
-      return this.#poll(finished);
+      return this.#poll(members);
     });
-    const batch = { finished, response, endLinger };
+    const batch = { members, response, endLinger };
     this.#openBatches.set(partition, batch);
     return batch;
   }
@@ -99,7 +105,9 @@ export class TakeCombiner<T> {
   }
 
   /** Retries have the same id, so they get the events of a lost response. */
-  async #poll(finished: Lease[]): Promise<TakeResponse<T> | undefined> {
+  async #poll(members: Member[]): Promise<TakeResponse<T> | undefined> {
+    const finished = members.flatMap((member) => member.finished);
+    const maxEvents = members.length === 0 ? 1 : members.length * Math.min(...members.map((member) => member.wanted));
     const longPollMs = finished.length > 0 ? ACCEPTING_POLL_MS : IDLE_POLL_MS;
     const waitMs = this.#conditions.stopsWhenIdle ? SHORT_POLL_MS : longPollMs;
     const fields = {
@@ -109,7 +117,7 @@ export class TakeCombiner<T> {
       raw: this.#raw,
       ...(this.#conditions.shouldCheckIdle && { check_idle: true }),
       ...(finished.length > 0 && { accept: finished.map((lease) => lease.token) }),
-      ...(finished.length > 1 && { max_events: finished.length, concurrent: true }),
+      ...(maxEvents > 1 && { max_events: maxEvents, concurrent: true }),
     };
     const { transport, shutdown } = this.#queue;
     let attempts = 0;
@@ -120,8 +128,8 @@ export class TakeCombiner<T> {
     this.#runningPolls++;
     const response = await shutdown.unlessStopped(transport.retry(attempt, shutdown)).finally(() => this.#runningPolls--);
     if (!response) return undefined;
-    for (const lease of finished) if (response.lost.includes(lease.token)) lease.markLost();
-    for (const event of response.events) this.#addRunning(partitionOf(event), 1);
+    markLost(finished, response.lost);
+    for (const event of response.events.slice(0, Math.max(1, members.length))) this.#addRunning(partitionOf(event), 1);
     return response;
   }
 }

@@ -1,11 +1,12 @@
 import { OttlaError } from './errors.js';
 import { extractId } from './events.js';
 import { describe, type Handler, reasonOf, runHandler, UnusableHandler } from './handler.js';
+import { HeldJobs } from './held-jobs.js';
 import { type Job, Postpone, Rejected, RetryLater } from './job.js';
-import { type AckResponse, Lease, QueueClient } from './lease.js';
+import { type AckResponse, Lease, markLost, QueueClient } from './lease.js';
 import { Shutdown } from './shutdown.js';
 import { StopConditions } from './stop-conditions.js';
-import { partitionOf, TakeCombiner, type TakeResponse } from './takes.js';
+import { type LeasedEvent, partitionOf, TakeCombiner, type TakeResponse } from './takes.js';
 import { type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
@@ -26,6 +27,7 @@ type Outcome = { type: 'accept' | 'reject' | 'release' | 'postpone'; reason?: st
 
 const MAX_LOGGED_CAUSES = 5;
 const MAX_CONCURRENCY = 1000;
+const MAX_EVENTS_PER_TAKE = 1000;
 const MAX_HOLD_MS = 86_400_000;
 
 /** See `Ottla.work`. An error of one loop stops the others, and is thrown when their handlers have ended. */
@@ -41,7 +43,8 @@ export async function work<T>(transport: Transport, queue: string, handle: Handl
   const client = new QueueClient(transport, queue, new Shutdown(signalOf(options)));
   const conditions = new StopConditions(concurrency, maxJobs, stopWhenIdle);
   const takes = new TakeCombiner<T>(client, conditions, raw);
-  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, conditions, handle));
+  const maxPerRound = maxJobs === Infinity ? Math.floor(MAX_EVENTS_PER_TAKE / concurrency) : 1;
+  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, conditions, handle, maxPerRound));
   const ended = new AbortController();
   client.shutdown.signal.addEventListener('abort', () => void takes.endPolls(ended.signal));
   await Promise.all(loops.map((loop) => loop.run().catch((error) => errors.push(error))));
@@ -50,20 +53,21 @@ export async function work<T>(transport: Transport, queue: string, handle: Handl
   if (errors.length > 0) throw errors[0];
 }
 
-/** Takes and processes one event at a time, as specified in docs/internals/workers.md. */
+/** Takes events and processes one at a time, as specified in docs/internals/workers.md. */
 class WorkerLoop<T> {
   readonly #queue: QueueClient;
   readonly #takes: TakeCombiner<T>;
   readonly #conditions: StopConditions;
   readonly #handle: Handler<Job<T>>;
-  /** The lease of a finished event. It is accepted with the next take, which saves a request. */
-  #finished: Lease | undefined;
+  readonly #maxPerRound: number;
+  readonly #held = new HeldJobs<LeasedEvent<T>>((finished, unstarted) => this.#acknowledge(finished, { type: 'accept' }, unstarted));
 
-  constructor(queue: QueueClient, takes: TakeCombiner<T>, conditions: StopConditions, handle: Handler<Job<T>>) {
+  constructor(queue: QueueClient, takes: TakeCombiner<T>, conditions: StopConditions, handle: Handler<Job<T>>, maxPerRound: number) {
     this.#queue = queue;
     this.#takes = takes;
     this.#conditions = conditions;
     this.#handle = handle;
+    this.#maxPerRound = maxPerRound;
   }
 
   async run(): Promise<void> {
@@ -74,7 +78,7 @@ class WorkerLoop<T> {
       throw error;
     } finally {
       try {
-        if (this.#finished) await this.#acknowledge(this.#finished, { type: 'accept' });
+        await this.#held.release();
       } finally {
         this.#conditions.onLoopEnded();
       }
@@ -87,23 +91,17 @@ class WorkerLoop<T> {
       const response = await this.#awaitJob(previous);
       if (!response) return;
       this.#conditions.onJob();
-      const [event] = response.events;
-      previous = partitionOf(event);
-      extractId(event);
-      const { topic, partition, offset, delivery } = event;
-      const label = `queue=${this.#queue.name} topic=${topic} partition=${partition} offset=${offset} delivery=${delivery}`;
-      const lease = new Lease(this.#queue, event.lease, response.lease_ms, label);
-      const job = Object.assign(event, { leaseLost: lease.lost, acceptWith: lease.acceptWith.bind(lease) });
-      await this.#process(job, lease, response.time_limit_ms);
+      previous = partitionOf(response.events[0]);
+      await this.#held.runRound(response.events, response.take_ahead ? this.#maxPerRound : 1, (event) => this.#process(event, response));
     }
   }
 
   /** Polls until a response has an event. Resolves to undefined if the worker stops first. */
   async #awaitJob(previous?: string): Promise<TakeResponse<T> | undefined> {
     for (; !this.#queue.shutdown.isStopped; previous = undefined) {
-      const response = await this.#takes.take(previous, this.#finished);
+      const response = await this.#takes.take(previous, this.#held.finished, this.#held.wanted);
       if (!response) break;
-      this.#finished = undefined;
+      this.#held.finished = [];
       if (response.events.length > 0) return response;
       if (response.idle) this.#queue.shutdown.stop();
       else await this.#conditions.onEmptyPoll();
@@ -111,26 +109,37 @@ class WorkerLoop<T> {
     return undefined;
   }
 
-  async #process(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<void> {
-    if (this.#queue.shutdown.isStopped) return this.#acknowledge(lease, { type: 'postpone' });
+  /** Resolves to whether the loop may start the events that it has taken ahead. */
+  async #process(event: LeasedEvent<T>, response: AckResponse): Promise<boolean> {
+    extractId(event);
+    const { topic, partition, offset, delivery } = event;
+    const label = `queue=${this.#queue.name} topic=${topic} partition=${partition} offset=${offset} delivery=${delivery}`;
+    const lease = new Lease(this.#queue, event.lease, response.lease_ms, label);
+    const job = Object.assign(event, { leaseLost: lease.lost, acceptWith: lease.acceptWith.bind(lease) });
+    const outcome = await this.#run(job, lease, response.time_limit_ms);
+    if (lease.accepted) return true;
+    if (outcome.type === 'accept') this.#held.finished.push(lease);
+    else await this.#acknowledge([lease], outcome);
+    return !this.#queue.shutdown.isStopped && outcome.hold_ms === undefined;
+  }
+
+  async #run(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<Outcome> {
+    if (this.#queue.shutdown.isStopped) return { type: 'postpone' };
     let outcome: Outcome = { type: 'accept' };
     try {
       await lease.renewDuring(() => runHandler(this.#handle, job), timeLimitMs);
     } catch (error) {
       if (error instanceof UnusableHandler) {
         this.#queue.shutdown.stop();
-        await this.#acknowledge(lease, { type: 'postpone' });
+        await this.#acknowledge([lease], { type: 'postpone' });
         throw error;
       }
       if (!(error instanceof Postpone)) this.#queue.transport.warn(`Handler failed: ${lease.label}\n${stackTrace(error)}`);
       outcome = this.#outcomeOf(error);
     }
-    if (lease.accepted) return;
+    if (lease.timedOut) return { type: 'release', reason: 'it exceeded its time limit' };
     // A handler that was notified of a lost lease may have returned without finishing.
-    if (lease.lost.aborted) outcome = { type: 'postpone' };
-    if (lease.timedOut) outcome = { type: 'release', reason: 'it exceeded its time limit' };
-    if (outcome.type === 'accept') this.#finished = lease;
-    else await this.#acknowledge(lease, outcome);
+    return lease.lost.aborted ? { type: 'postpone' } : outcome;
   }
 
   #outcomeOf(error: unknown): Outcome {
@@ -144,10 +153,17 @@ class WorkerLoop<T> {
     return this.#queue.shutdown.isStopped ? { type: 'postpone' } : { type: 'release', reason };
   }
 
-  /** Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires. */
-  async #acknowledge(lease: Lease, { type, reason, delay_ms, hold_ms }: Outcome): Promise<void> {
+  /**
+   * Sends an acknowledgement with retries. If that fails, the events are redelivered when their leases expire.
+   *
+   * @param unstarted with an accept, the tokens of events to give back
+   */
+  async #acknowledge(leases: Lease[], { type, reason, delay_ms, hold_ms }: Outcome, unstarted: string[] = []): Promise<void> {
     const { transport, shutdown } = this.#queue;
-    const request = this.#queue.request('ack', { [type]: lease.token, reason, delay_ms, hold_ms });
+    const tokens = leases.map((lease) => lease.token);
+    const returned = unstarted.length > 0 && { postpone: unstarted };
+    const request = this.#queue.request('ack', { ...returned, ...(tokens.length > 0 && { [type]: tokens }), reason, delay_ms, hold_ms });
+    const label = leases[0]?.label ?? `queue=${this.#queue.name}`;
     let attempts = 0;
     const attempt = (send: Send) => {
       attempts++;
@@ -156,14 +172,14 @@ class WorkerLoop<T> {
     try {
       const { lost } = await transport.retry(attempt, { deadline: shutdown.deadline });
       // A retry lists a lease that the first attempt has ended, unless that made a dead letter.
-      if (lost.length > 0 && (attempts === 1 || type === 'reject')) lease.markLost();
+      if (attempts === 1 || type === 'reject') markLost(leases, lost);
     } catch (error) {
       if (!(error instanceof OttlaError)) throw error;
       if (!error.retriable && delay_ms !== undefined) {
-        transport.warn(`Retry delay rejected, using the queue's backoff: ${lease.label}: ${error.message}`);
-        return this.#acknowledge(lease, { type: 'release', reason });
+        transport.warn(`Retry delay rejected, using the queue's backoff: ${label}: ${error.message}`);
+        return this.#acknowledge(leases, { type: 'release', reason });
       }
-      transport.warn(`Acknowledgement failed, the event may be redelivered: ${lease.label}: ${error.message}`);
+      transport.warn(`Acknowledgement failed, the event may be redelivered: ${label}: ${error.message}`);
     }
   }
 }

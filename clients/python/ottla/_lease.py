@@ -34,6 +34,13 @@ def require_acceptable(is_accepted: bool, lost: threading.Event) -> None:
         raise OttlaError("lease_lost", "The lease was lost.", may_be_appended=False)
 
 
+def mark_lost(leases: "list[Lease]", response: Any) -> None:
+    """Marks the leases that a response lists as lost."""
+    for lease in leases:
+        if lease.token in response["lost"]:
+            lease.mark_lost()
+
+
 class Lease:
     """The lease on one event. It is lost only if the server says so, or at the time limit, so it can outlast an outage.
 

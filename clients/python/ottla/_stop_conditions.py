@@ -4,6 +4,7 @@ import asyncio
 import math
 
 _MAX_CONCURRENCY = 1000
+_MAX_EVENTS_PER_TAKE = 1000
 
 
 class StopConditions:
@@ -21,6 +22,8 @@ class StopConditions:
         #: The number of loops that have not ended.
         self.loops = concurrency
         self.stops_when_idle = stops_when_idle
+        #: How many jobs a loop may take at once. With a limit on jobs, it reserves only one.
+        self.max_jobs_per_round = 1 if max_jobs else _MAX_EVENTS_PER_TAKE // concurrency
         self._unreserved_jobs = max_jobs or math.inf
         self._searching = 0
         self._parked: list[asyncio.Event] = []

@@ -1,6 +1,7 @@
 """The take requests of queue workers."""
 
 import asyncio
+import math
 import uuid
 from collections import Counter
 from collections.abc import Callable
@@ -8,7 +9,7 @@ from contextlib import suppress
 from typing import Any
 
 from ._errors import OttlaError
-from ._lease import Lease, QueueClient
+from ._lease import Lease, QueueClient, mark_lost
 from ._stop_conditions import StopConditions
 from ._transport import Call
 
@@ -35,12 +36,14 @@ def partition_of(event: Any) -> Partition:
 
 
 class _Batch:
-    """The loops that share a request. The nth gets its nth event."""
+    """The loops that share a request. Each gets an equal part of its events."""
 
     response: asyncio.Task[Any]
 
     def __init__(self) -> None:
         self.finished: list[Lease] = []
+        #: The number of events that each loop asks for.
+        self.wanted: list[int] = []
         #: Set when no other loop has an event of the partition.
         self.is_complete = asyncio.Event()
 
@@ -63,30 +66,34 @@ class TakeCombiner:
         self._open_batches: dict[Partition, _Batch] = {}
         self._running_polls = 0
 
-    async def take(self, partition: Partition | None, finished: Lease | None) -> Any:
-        """Polls once for a loop's next event. Returns a response with at most one, or None if the worker stops before there is one.
+    async def take(self, partition: Partition | None, finished: list[Lease], wanted: int) -> Any:
+        """Polls once for a loop's next events. Returns a response, or None if the worker stops before there is one.
 
         Args:
-            partition: The partition of the event that the loop's last poll returned, if any.
-            finished: The lease of that event, if it is to be accepted.
+            partition: The partition of the events that the loop's last poll returned, if any.
+            finished: The leases to accept.
+            wanted: The maximum number of events. Without a lease to accept, it is 1.
         """
         if partition is None:
-            return await self._poll([])
+            return await self._poll([], [1])
         self._running[partition] -= 1
         if not self._running[partition]:
             del self._running[partition]
             if partition in self._open_batches:
                 self._open_batches[partition].is_complete.set()
         if not finished:
-            return await self._poll([])
+            return await self._poll([], [1])
         if partition not in self._open_batches:
             self._open_batches[partition] = _Batch()
             self._open_batches[partition].response = asyncio.create_task(self._send(partition))
         batch = self._open_batches[partition]
-        index = len(batch.finished)
-        batch.finished.append(finished)
-        response = await batch.response
-        return response and response | {"events": response["events"][index : index + 1]}
+        index = len(batch.wanted)
+        batch.wanted.append(wanted)
+        batch.finished += finished
+        if not (response := await batch.response):
+            return None
+        first, end = (math.ceil(member * len(response["events"]) / len(batch.wanted)) for member in (index, index + 1))
+        return response | {"events": response["events"][first:end]}
 
     async def end_polls_after_stop(self) -> None:
         """Asks the server to answer the running polls once the worker stops. Runs until it is cancelled.
@@ -105,9 +112,10 @@ class TakeCombiner:
             with suppress(TimeoutError):
                 async with asyncio.timeout(_LINGER_SECONDS):
                     await self._open_batches[partition].is_complete.wait()
-        return await self._poll(self._open_batches.pop(partition).finished)
+        batch = self._open_batches.pop(partition)
+        return await self._poll(batch.finished, batch.wanted)
 
-    async def _poll(self, finished: list[Lease]) -> Any:
+    async def _poll(self, finished: list[Lease], wanted: list[int]) -> Any:
         """Retries have the same id, so they get the events of a lost response."""
         if self._is_stopping():
             return None
@@ -120,8 +128,8 @@ class TakeCombiner:
             fields["raw"] = True
         if finished:
             fields["accept"] = [lease.token for lease in finished]
-        if len(finished) > 1:
-            fields |= {"max_events": len(finished), "concurrent": True}
+        if (max_events := len(wanted) * min(wanted)) > 1:
+            fields |= {"max_events": max_events, "concurrent": True}
         first = self._queue.request("take", fields | {"first_attempt": True}, wait)
         retry = self._queue.request("take", fields, wait)
         self._running_polls += 1
@@ -133,8 +141,6 @@ class TakeCombiner:
             raise
         finally:
             self._running_polls -= 1
-        for lease in finished:
-            if lease.token in response["lost"]:
-                lease.mark_lost()
-        self._running.update(partition_of(event) for event in response["events"])
+        mark_lost(finished, response)
+        self._running.update(partition_of(event) for event in response["events"][: len(wanted)])
         return response

@@ -5,12 +5,14 @@ import math
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import Any
 
 from ._errors import OttlaError
 from ._handler import UnusableHandler, reason_of
+from ._held_jobs import HeldJobs
 from ._job import Postpone, Rejected, RetryLater
-from ._lease import Lease, QueueClient
+from ._lease import Lease, QueueClient, mark_lost
 from ._log import warn
 from ._loop import STOP_SECONDS, io_loop, until_stopped
 from ._stop_conditions import StopConditions
@@ -116,13 +118,12 @@ class Worker:
 
 
 class _WorkerLoop:
-    """Takes and processes one event at a time. It runs once."""
+    """Takes events and processes one at a time. It runs once."""
 
     def __init__(self, worker: Worker) -> None:
         self._worker = worker
         self._queue = worker.queue
-        # The lease of a finished event. It is accepted with the next take, which saves a request.
-        self._finished: Lease | None = None
+        self._held = HeldJobs(self._settle)
 
     async def run(self) -> None:
         conditions = self._worker.conditions
@@ -130,21 +131,19 @@ class _WorkerLoop:
             previous: Partition | None = None
             while conditions.try_begin_search() and (response := await self._await_job(previous)):
                 conditions.on_job()
-                event = response["events"][0]
-                previous = partition_of(event)
-                lease = Lease(self._queue, event, response["lease_ms"] / 1000)
-                lease.update_time_limit(response)
-                await self._process(lease)
+                previous = partition_of(response["events"][0])
+                max_wanted = conditions.max_jobs_per_round if response.get("take_ahead") else 1
+                await self._held.run_round(response["events"], max_wanted, partial(self._process, response))
         except Exception as error:
             self._worker.fail(error)
-        if self._finished:
-            await self._acknowledge(self._finished, "accept")
+        await self._held.release()
         conditions.on_loop_ended()
 
     async def _await_job(self, previous: Partition | None) -> Any:
         """Polls until a response has an event. Returns None if the worker stops first."""
-        while response := await self._worker.takes.take(previous, self._finished):
-            previous = self._finished = None
+        while response := await self._worker.takes.take(previous, self._held.finished, self._held.wanted):
+            previous = None
+            self._held.finished = []
             if response["events"]:
                 return response
             if response.get("idle"):
@@ -153,10 +152,13 @@ class _WorkerLoop:
                 await self._worker.conditions.on_empty_poll()
         return None
 
-    async def _process(self, lease: Lease) -> None:
+    async def _process(self, response: Any, event: Any) -> bool:
+        """Returns whether the loop may start the events that it has taken ahead."""
+        lease = Lease(self._queue, event, response["lease_ms"] / 1000)
+        lease.update_time_limit(response)
         if self._worker.is_stopping():
             await self._acknowledge(lease, "postpone")
-            return
+            return False
         attempt = Attempt(lease, self._worker.is_stopping)
         with self._worker.waiting_for(attempt):
             await self._run_handler(attempt)
@@ -164,6 +166,8 @@ class _WorkerLoop:
             await self._release_timed_out(attempt)
         else:
             await self._finish(lease, attempt.outcome.result())
+        error = attempt.outcome.result() if attempt.outcome.done() else None
+        return not self._worker.is_stopping() and not (isinstance(error, Postpone) and error.hold_queue)
 
     async def _run_handler(self, attempt: Attempt) -> None:
         """Renews the lease until the handler ends, or exceeds its time limit."""
@@ -202,7 +206,7 @@ class _WorkerLoop:
                 # A handler that was notified of a lost lease may have returned without finishing.
                 await self._acknowledge(lease, "postpone")
             elif not lease.accepted:
-                self._finished = lease
+                self._held.finished.append(lease)
 
     async def _fail(self, lease: Lease, error: BaseException) -> None:
         if not isinstance(error, Postpone):
@@ -223,20 +227,27 @@ class _WorkerLoop:
             await self._acknowledge(lease, "release", reason=reason_of(error))
 
     async def _acknowledge(self, lease: Lease, ack_type: str, **fields: object) -> None:
-        """Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires."""
-        if lease.accepted:
-            return
+        if not lease.accepted:
+            await self._send_acknowledgement([lease], ack_type, fields)
+
+    async def _settle(self, finished: list[Lease], unstarted_tokens: list[str]) -> None:
+        await self._send_acknowledgement(finished, "accept", {"postpone": unstarted_tokens} if unstarted_tokens else {})
+
+    async def _send_acknowledgement(self, leases: list[Lease], ack_type: str, fields: dict[str, object]) -> None:
+        """Retries. If that fails, the events are redelivered when their leases expire."""
+        tokens = {ack_type: [lease.token for lease in leases]} if leases else {}
+        label = leases[0].label if leases else f"queue={self._queue.name}"
         # After a stop, a timeout also gives each node a share of the remaining time.
         call = Call(self._queue.transport, STOP_SECONDS if self._worker.is_stopping() else math.inf)
         try:
-            response = await call.send_with_retries(self._queue.request("ack", {ack_type: lease.token, **fields}))
+            response = await call.send_with_retries(self._queue.request("ack", {**tokens, **fields}))
         except OttlaError as error:
             if not error.retriable and "delay_ms" in fields:
-                warn("Retry delay rejected, using the queue's backoff: %s: %s", lease.label, error)
-                await self._acknowledge(lease, "release", reason=fields["reason"])
+                warn("Retry delay rejected, using the queue's backoff: %s: %s", label, error)
+                await self._send_acknowledgement(leases, "release", {"reason": fields["reason"]})
             else:
-                warn("Acknowledgement failed, the event may be redelivered: %s: %s", lease.label, error)
+                warn("Acknowledgement failed, the event may be redelivered: %s: %s", label, error)
             return
         # A retry lists a lease that the first attempt has ended, unless that made a dead letter.
-        if response["lost"] and (not call.failures or ack_type == "reject"):
-            lease.mark_lost()
+        if not call.failures or ack_type == "reject":
+            mark_lost(leases, response)

@@ -1,5 +1,7 @@
 package io.ottla.client.consumer;
 
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import io.ottla.client.OttlaException;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Request;
@@ -21,7 +23,7 @@ import java.util.function.LongConsumer;
 final class Lease implements Job.Claim {
   private final QueueClient queue;
   private final String token;
-  private final String label;
+  private final Supplier<String> label;
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private volatile Duration duration;
   private volatile long renewedAtNanos = System.nanoTime();
@@ -32,7 +34,7 @@ final class Lease implements Job.Claim {
   private volatile LongConsumer timeLimitListener = limitMs -> {};
   private volatile Future<?> nextRenewal = CompletableFuture.completedFuture(null);
 
-  Lease(QueueClient queue, String token, Duration duration, String label) {
+  Lease(QueueClient queue, String token, Duration duration, Supplier<String> label) {
     this.queue = queue;
     this.token = token;
     this.duration = duration;
@@ -43,9 +45,20 @@ final class Lease implements Job.Claim {
     return token;
   }
 
+  /** Returns the value of a request's field for these leases, which is null if there are none. */
+  static @Nullable List<String> tokensOf(List<Lease> leases) {
+    return leases.isEmpty() ? null : leases.stream().map(Lease::token).toList();
+  }
+
+  /** Marks the leases that a response lists as lost. */
+  static void markLost(List<Lease> leases, PageParser.Parsed response) {
+    List<String> lost = response.otherFields().texts("lost");
+    leases.stream().filter(lease -> lost.contains(lease.token())).forEach(Lease::markLost);
+  }
+
   /** Returns the text that identifies the event in log messages. */
   String label() {
-    return label;
+    return label.get();
   }
 
   @Override
@@ -58,14 +71,14 @@ final class Lease implements Job.Claim {
     var _ =
         lost.thenRun(action)
             .exceptionally(failure -> {
-              queue.warnings().accept("The action for a lost lease failed: " + label, failure);
+              queue.warnings().accept("The action for a lost lease failed: " + label(), failure);
               return null;
             });
   }
 
   void markLost() {
     if (lost.complete(null) && !timedOut) {
-      queue.warn("Lease lost, the event may be processed twice: " + label);
+      queue.warn("Lease lost, the event may be processed twice: " + label());
     }
   }
 
@@ -156,7 +169,7 @@ final class Lease implements Job.Claim {
       renewedAtNanos = sentAtNanos;
       duration = Duration.ofMillis(response.otherFields().number("lease_ms"));
     } catch (OttlaException e) {
-      queue.warn("Lease renewal failed: " + label + ": " + e.getMessage());
+      queue.warn("Lease renewal failed: " + label() + ": " + e.getMessage());
     }
     return false;
   }

@@ -275,11 +275,11 @@ public final class OttlaWorker implements AutoCloseable {
    * @throws OttlaException on a non-retriable error, or if the calling thread is interrupted
    */
   public void run(JobHandler handler) {
-    // Each loop needs one thread for the handler and one for lease renewals. One more enforces time
-    // limits and the deadline of a stop, and another ends the polls.
+    // Each loop needs one thread for the handler, one for lease renewals and one to give jobs back.
+    // One more enforces time limits and the deadline of a stop, and another ends the polls.
     var executor =
         new ScheduledThreadPoolExecutor(
-            2 * concurrency + 2, Transport.daemonThreadFactory("ottla-worker"));
+            3 * concurrency + 2, Transport.daemonThreadFactory("ottla-worker"));
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
       var client = new QueueClient(transport, cluster, queue, raw, warnings);

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
  * stops when idle, a loop whose poll was empty is <em>parked</em> while another one is searching.
  */
 final class StopConditions {
+  private static final int MAX_EVENTS_PER_TAKE = 1000;
+
   private final boolean stopsWhenIdle;
+  private final int maxJobsPerRound;
   private long unreservedJobs;
   private int loops;
   private int searching;
@@ -21,10 +24,16 @@ final class StopConditions {
     this.loops = loops;
     this.unreservedJobs = maxJobs;
     this.stopsWhenIdle = stopsWhenIdle;
+    this.maxJobsPerRound = maxJobs == Long.MAX_VALUE ? MAX_EVENTS_PER_TAKE / loops : 1;
   }
 
   boolean stopsWhenIdle() {
     return stopsWhenIdle;
+  }
+
+  /** Returns how many jobs a loop may take at once. With a limit on jobs, it reserves only one. */
+  int maxJobsPerRound() {
+    return maxJobsPerRound;
   }
 
   /** Reserves one job for a loop. Returns false if none is left, so that the loop must end. */

@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import java.util.function.Supplier;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
@@ -69,10 +70,29 @@ final class TakeCombiner {
     }
   }
 
-  /** The loops that share a request. The first sends it, and the nth gets its nth event. */
+  /**
+   * The events of a response, or one loop's part of them. All are of one partition.
+   *
+   * @param allowsTakeAhead whether the queue lets a worker take more jobs than it can start at once
+   */
+  record Taken(List<Delivery> deliveries, boolean allowsTakeAhead) {
+    Taken part(int index, int parts) {
+      int size = deliveries.size();
+      return new Taken(
+          deliveries.subList(
+              Math.ceilDiv(index * size, parts), Math.ceilDiv((index + 1) * size, parts)),
+          allowsTakeAhead);
+    }
+  }
+
+  /** The loops that share a request. The first sends it, and each gets an equal part. */
   private static final class Batch {
     final List<Lease> finished = new ArrayList<>();
-    final CompletableFuture<@Nullable List<Delivery>> deliveries = new CompletableFuture<>();
+    final CompletableFuture<@Nullable Taken> taken = new CompletableFuture<>();
+    int loops;
+
+    /** The fewest events that one of the loops asks for. */
+    int wanted = Integer.MAX_VALUE;
   }
 
   TakeCombiner(QueueClient queue, StopConditions conditions, CountDownLatch closed) {
@@ -82,37 +102,45 @@ final class TakeCombiner {
   }
 
   /**
-   * Polls once for a loop's next event. Closes the worker if the server reports an idle queue.
+   * Polls once for a loop's next events. Closes the worker if the server reports an idle queue.
    *
-   * @param previous the event that the loop's last poll returned, if any
-   * @param accepts whether to accept that event
-   * @return at most one event, or null if the worker was closed before the server responded
+   * @param previous what the loop's last poll returned, if that had any events
+   * @param finished the leases to accept
+   * @param wanted the maximum number of events. Without a lease to accept, it is 1
+   * @return null if the worker was closed before the server responded
    * @throws OttlaException on a non-retriable error
    */
-  @Nullable List<Delivery> take(@Nullable Delivery previous, boolean accepts) {
-    if (previous == null || !accepts) {
-      if (previous != null) {
-        onEnded(previous.partition());
-      }
-      return poll(List.of());
+  @Nullable Taken take(@Nullable Taken previous, List<Lease> finished, int wanted) {
+    if (previous == null) {
+      return poll(List.of(), 1, 1);
+    }
+    TopicPartition partition = previous.deliveries().getFirst().partition();
+    if (finished.isEmpty()) {
+      onEnded(partition);
+      return poll(List.of(), 1, 1);
     }
     Batch batch;
     int index;
     synchronized (this) {
-      onEnded(previous.partition());
-      batch = openBatches.computeIfAbsent(previous.partition(), partition -> new Batch());
-      index = batch.finished.size();
-      batch.finished.add(previous.lease());
+      onEnded(partition);
+      batch = openBatches.computeIfAbsent(partition, key -> new Batch());
+      index = batch.loops++;
+      batch.finished.addAll(finished);
+      batch.wanted = Math.min(batch.wanted, wanted);
     }
     if (index == 0) {
-      send(previous.partition(), batch);
+      send(partition, batch);
     }
     try {
-      List<Delivery> all = batch.deliveries.join();
-      return all == null ? null : all.stream().skip(index).limit(1).toList();
+      Taken all = batch.taken.join();
+      return all == null ? null : all.part(index, batch.loops);
     } catch (CompletionException e) {
       throw e.getCause() instanceof OttlaException failure ? failure : e;
     }
+  }
+
+  private synchronized void onStarted(TopicPartition partition) {
+    runningCounts.merge(partition, 1, Integer::sum);
   }
 
   private synchronized void onEnded(TopicPartition partition) {
@@ -125,9 +153,9 @@ final class TakeCombiner {
   private void send(TopicPartition partition, Batch batch) {
     try {
       lingerAndClose(partition);
-      batch.deliveries.complete(poll(batch.finished));
+      batch.taken.complete(poll(batch.finished, batch.loops, batch.wanted));
     } catch (RuntimeException | Error e) {
-      batch.deliveries.completeExceptionally(e);
+      batch.taken.completeExceptionally(e);
     }
   }
 
@@ -157,8 +185,7 @@ final class TakeCombiner {
     }
   }
 
-  private Request takeRequest(String id, List<Lease> finished) {
-    boolean isShared = finished.size() > 1;
+  private Request takeRequest(String id, List<Lease> finished, int maxEvents) {
     int longPollMs = finished.isEmpty() ? IDLE_POLL_MS : ACCEPTING_POLL_MS;
     int waitMs = conditions.stopsWhenIdle() ? SHORT_POLL_MS : longPollMs;
     return queue
@@ -168,27 +195,28 @@ final class TakeCombiner {
         .field("wait_ms", waitMs)
         .field("check_idle", conditions.shouldCheckIdle() ? true : null)
         .field("raw", queue.raw() ? true : null)
-        .field("max_events", isShared ? finished.size() : null)
-        .field("concurrent", isShared ? true : null)
-        .field("accept", finished.isEmpty() ? null : finished.stream().map(Lease::token).toList())
+        .field("max_events", maxEvents > 1 ? maxEvents : null)
+        .field("concurrent", maxEvents > 1 ? true : null)
+        .field("accept", Lease.tokensOf(finished))
         .maxWait(Duration.ofMillis(waitMs));
   }
 
   /** Retries have the same id, so they get the events of a lost response. */
-  private @Nullable List<Delivery> poll(List<Lease> finished) {
+  private @Nullable Taken poll(List<Lease> finished, int loops, int wanted) {
     String id = UUID.randomUUID().toString();
-    Request request = takeRequest(id, finished).field("first_attempt", true);
+    Request request = takeRequest(id, finished, loops * wanted).field("first_attempt", true);
     Retries retries = queue.newRetries();
     for (long delayNanos = 0; !awaitClose(delayNanos); ) {
       runningPolls.incrementAndGet();
       try {
         PageParser.Parsed response = queue.send(request);
-        List<String> lost = response.otherFields().texts("lost");
-        finished.stream().filter(lease -> lost.contains(lease.token())).forEach(Lease::markLost);
+        Lease.markLost(finished, response);
         if (response.otherFields().isTrue("idle")) {
           closed.countDown();
         }
-        return deliveriesOf(response);
+        List<Delivery> deliveries = deliveriesOf(response);
+        deliveries.stream().limit(loops).forEach(delivery -> onStarted(delivery.partition()));
+        return new Taken(deliveries, response.otherFields().isTrue("take_ahead"));
       } catch (OttlaException e) {
         if (e.code().equals("closed")) {
           break;
@@ -197,7 +225,7 @@ final class TakeCombiner {
           throw e;
         }
         delayNanos = retries.onFailure(e);
-        request = takeRequest(id, finished);
+        request = takeRequest(id, finished, loops * wanted);
       } finally {
         runningPolls.decrementAndGet();
       }
@@ -215,21 +243,18 @@ final class TakeCombiner {
     }
   }
 
-  private synchronized List<Delivery> deliveriesOf(PageParser.Parsed response) {
+  private List<Delivery> deliveriesOf(PageParser.Parsed response) {
     Fields fields = response.otherFields();
     List<Delivery> deliveries = new ArrayList<>();
     for (int i = 0; i < response.events().size(); i++) {
       ConsumerRecord event = response.events().get(i);
       int attempt = response.deliveries().get(i);
-      String label =
+      Supplier<String> label = () ->
           "queue=%s topic=%s partition=%s offset=%s delivery=%s"
               .formatted(queue.name(), event.topic(), event.partition(), event.offset(), attempt);
       Duration duration = Duration.ofMillis(fields.number("lease_ms"));
       var lease = new Lease(queue, response.leases().get(i), duration, label);
-      var delivery =
-          new Delivery(response.events().get(i), attempt, lease, fields.count("time_limit_ms"));
-      runningCounts.merge(delivery.partition(), 1, Integer::sum);
-      deliveries.add(delivery);
+      deliveries.add(new Delivery(event, attempt, lease, fields.count("time_limit_ms")));
     }
     return deliveries;
   }

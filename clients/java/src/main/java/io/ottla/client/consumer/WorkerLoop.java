@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.consumer.TakeCombiner.Taken;
 import io.ottla.client.OttlaException;
 import io.ottla.client.consumer.TakeCombiner.Delivery;
 import io.ottla.client.wire.Request;
@@ -12,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes and processes one event at a time, as specified in {@code docs/internals/workers.md}.
+ * Takes events and processes one at a time, as specified in {@code docs/internals/workers.md}.
  * Confined to one thread, except for {@link #interruptHandler}, {@link #awaitHandler} and {@link
  * #timeOut}.
  *
@@ -30,8 +31,7 @@ final class WorkerLoop implements Runnable {
   private final OttlaWorker.JobHandler handler;
   private final CountDownLatch closed;
 
-  /** The lease of a finished event. It is accepted with the next take, which saves a request. */
-  private @Nullable Lease finished;
+  private final HeldJobs held;
 
   /** This loop's thread while it is in the handler. Guarded by the monitor. */
   private @Nullable Thread handlerThread;
@@ -66,24 +66,25 @@ final class WorkerLoop implements Runnable {
     this.timer = timer;
     this.handler = handler;
     this.closed = closed;
+    this.held =
+        new HeldJobs(timer, (finished, unstarted) -> acknowledge(finished, Outcome.ACCEPT, unstarted));
   }
 
   @Override
   public void run() {
     try {
-      Delivery delivery = null;
-      while (conditions.tryBeginSearch() && (delivery = awaitJob(delivery)) != null) {
+      Taken taken = null;
+      while (conditions.tryBeginSearch() && (taken = awaitJobs(taken)) != null) {
         conditions.onJob();
-        process(delivery);
+        int maxWanted = taken.allowsTakeAhead() ? conditions.maxJobsPerRound() : 1;
+        held.runRound(taken.deliveries(), maxWanted, this::process);
       }
     } catch (RuntimeException | Error e) {
       closed.countDown();
       throw e;
     } finally {
       try {
-        if (finished != null) {
-          acknowledge(finished, Outcome.ACCEPT);
-        }
+        held.release();
       } finally {
         conditions.onLoopEnded();
       }
@@ -91,15 +92,15 @@ final class WorkerLoop implements Runnable {
   }
 
   /** Polls until there is an event. Returns null if the worker is closed first. */
-  private @Nullable Delivery awaitJob(@Nullable Delivery previous) {
-    List<Delivery> taken = takes.take(previous, finished != null);
+  private @Nullable Taken awaitJobs(@Nullable Taken previous) {
+    Taken taken = takes.take(previous, held.finished(), held.wanted());
     while (taken != null) {
-      finished = null;
-      if (!taken.isEmpty()) {
-        return taken.get(0);
+      held.onAccepted();
+      if (!taken.deliveries().isEmpty()) {
+        return taken;
       }
       conditions.onEmptyPoll();
-      taken = takes.take(null, false);
+      taken = takes.take(null, List.of(), 1);
     }
     return null;
   }
@@ -119,7 +120,8 @@ final class WorkerLoop implements Runnable {
     }
   }
 
-  private void process(Delivery delivery) {
+  /** Returns whether the loop may start the events that it has taken ahead. */
+  private boolean process(Delivery delivery) {
     Lease lease = delivery.lease();
     byte[] json = Objects.requireNonNull(delivery.event().json());
     Outcome outcome =
@@ -128,7 +130,7 @@ final class WorkerLoop implements Runnable {
             lease,
             delivery.timeLimitMs());
     if (lease.isAccepted()) {
-      return;
+      return closed.getCount() > 0;
     }
     if (lease.isTimedOut()) {
       acknowledge(lease, Outcome.TIMED_OUT);
@@ -136,10 +138,11 @@ final class WorkerLoop implements Runnable {
       // The handler may have reacted by returning without finishing.
       acknowledge(lease, Outcome.POSTPONE);
     } else if (outcome.equals(Outcome.ACCEPT)) {
-      finished = lease;
+      held.addFinished(lease);
     } else {
       acknowledge(lease, outcome);
     }
+    return closed.getCount() > 0 && outcome.holdMs() == null;
   }
 
   private Outcome handle(Job job, Lease lease, long timeLimitMs) {
@@ -225,32 +228,39 @@ final class WorkerLoop implements Runnable {
     return new String(codePoints, 0, codePoints.length);
   }
 
-  /**
-   * Retries an acknowledgement until the transport is aborted. If it fails, the event is
-   * redelivered when its lease expires.
-   */
   private void acknowledge(Lease lease, Outcome outcome) {
+    acknowledge(List.of(lease), outcome, List.of());
+  }
+
+  /**
+   * Retries an acknowledgement until the transport is aborted. If it fails, the events are
+   * redelivered when their leases expire.
+   *
+   * @param unstarted with an accept, the leases to give back
+   */
+  private void acknowledge(List<Lease> leases, Outcome outcome, List<Lease> unstarted) {
     Request request =
         queue
             .request("ack")
-            .field(outcome.type(), lease.token())
+            .field("postpone", Lease.tokensOf(unstarted))
+            .field(outcome.type(), Lease.tokensOf(leases))
             .field("reason", outcome.reason())
             .field("delay_ms", outcome.delayMs())
             .field("hold_ms", outcome.holdMs());
     Retries retries = queue.newRetries();
     for (int failures = 0; ; failures++) {
       try {
+        PageParser.Parsed response = queue.send(request);
         // A retry lists a lease that the first attempt has ended, unless that made a dead letter.
-        if (QueueClient.reportsLoss(queue.send(request))
-            && (failures == 0 || outcome.type().equals("reject"))) {
-          lease.markLost();
+        if (failures == 0 || outcome.type().equals("reject")) {
+          Lease.markLost(leases, response);
         }
         return;
       } catch (OttlaException e) {
-        String detail = lease.label() + ": " + e.getMessage();
+        String detail = (leases.isEmpty() ? unstarted : leases).getFirst().label() + ": " + e.getMessage();
         if (e.status() > 0 && !e.retriable() && outcome.delayMs() != null) {
           queue.warn("Retry delay rejected, using the queue's backoff: " + detail);
-          acknowledge(lease, new Outcome("release", outcome.reason(), null));
+          acknowledge(leases, new Outcome("release", outcome.reason(), null), unstarted);
           return;
         }
         if (!e.retriable()) {

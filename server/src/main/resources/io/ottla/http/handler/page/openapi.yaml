@@ -9258,6 +9258,12 @@ components:
             With `check_idle`: whether the take got no events, and the queue is paused or every partition has confirmed that no job can be
             delivered now. An empty `events` alone does not show that, for example during an election.
           type: boolean
+        take_ahead:
+          x-stability: experimental
+          description: |
+            Present with events if a quick worker may take more jobs than it can start at once. That excludes a queue with limits,
+            priorities, order by partition, or fewer than three attempts.
+          type: boolean
         lease: {description: The lease for the entire batch, type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
 
