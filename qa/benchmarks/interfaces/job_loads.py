@@ -15,10 +15,11 @@ EVENTS_PER_CUSTOMER = 30
 
 
 def work(bed: Testbed, library: str, size: str, concurrency: int, order: str) -> Result:
-    with bed.temporary("queue", topics=[keyed_backlog(bed, size)], order=order) as queue:
+    topic = keyed_backlog(bed, size)
+    with bed.temporary("queue", topics=[topic], order=order) as queue:
         cli = [*bed.cli.split(), "work", queue, "--concurrency", concurrency, "--", "true"]
         client = cli if library == "cli" else bed.client(library, "work", queue, size, concurrency)
-        return bed.meter(library).polled(lambda: bed.api("GET", f"/queue/{queue}")["accepted"], client)
+        return bed.meter(library).polled(lambda: bed.api("GET", f"/queue/{queue}")["accepted"], client, bed.stored(topic))
 
 
 def work_in_peer(bed: Testbed, library: str, size: str, concurrency: int) -> Result:
@@ -31,10 +32,10 @@ def work_in_peer(bed: Testbed, library: str, size: str, concurrency: int) -> Res
     return dataclasses.replace(bed.meter(), server_pid=server.pid).reported(client, total)
 
 
-def deliver(bed: Testbed, path: str, size: str, order: str = "none") -> Result:
-    settings = {"from": "earliest", "order": order, **endpoint(bed, path)}
-    with bed.temporary("webhook", topics=[keyed_backlog(bed, size)], **settings) as name:
-        return bed.meter().polled(lambda: bed.api("GET", f"/queue/{name}")["accepted"])
+def deliver(bed: Testbed, path: str, size: str, settings: dict[str, object]) -> Result:
+    topic = keyed_backlog(bed, size)
+    with bed.temporary("webhook", topics=[topic], **{"from": "earliest"}, **settings, **endpoint(bed, path)) as name:
+        return bed.meter().polled(lambda: bed.api("GET", f"/queue/{name}")["accepted"], total=bed.stored(topic))
 
 
 def serve_customers(bed: Testbed, step: str, customers: int, is_filtered: bool) -> Result:
@@ -79,7 +80,7 @@ def post_with_wrk(bed: Testbed, path: str, size: str, connections: int) -> Resul
 
 
 def keyed_backlog(bed: Testbed, size: str) -> str:
-    return bed.backlog(size, 2 if size == "20k" else 0.15, line_format=KEYED)
+    return bed.backlog(size, 2 if size == "20k" else 0.5, line_format=KEYED)
 
 
 def endpoint(bed: Testbed, path: str) -> dict[str, object]:

@@ -1,6 +1,7 @@
 """Runs processes, and turns their progress into rates and CPU times."""
 
 import contextlib
+import math
 import os
 import select
 import signal
@@ -109,23 +110,26 @@ class Meter:
             action()
         return Sample(time.monotonic(), count, cpu_seconds(self.server_pid), sum(os.times()[:4])).since(first)
 
-    def polled(self, counter: Callable[[], int], client: Command | None = None) -> Result:
-        """Measures the growth of one of the server's counters, while a client runs."""
+    def polled(self, counter: Callable[[], int], client: Command | None = None, total: float = math.inf) -> Result:
+        """Measures the growth of one of the server's counters, while a client runs. It ends early at the total."""
         initial, deadline = counter(), time.monotonic() + 60
         with running(client) if client else contextlib.nullcontext() as child:
             while counter() == initial:
                 if time.monotonic() > deadline or (child and child.poll() is not None):
                     raise LoadFailed("the load has not started")
                 time.sleep(0.1)
-            time.sleep(self.warm_up)
-            first = self.sample(counter(), child)
-            time.sleep(self.seconds)
-            if child and child.poll() is not None:
-                raise LoadFailed("the client has ended early")
-            return self.sample(counter(), child).since(first)
+            samples = [self.sample(counter(), child)]
+            while samples[-1].time < samples[0].time + self.warm_up + self.seconds:
+                time.sleep(0.25)
+                if child and child.poll() is not None:
+                    raise LoadFailed("the client has ended early")
+                if (count := counter()) >= total:
+                    break
+                samples.append(self.sample(count, child))
+        return self._result_of(samples)
 
     def reported(self, client: Command, total: int | None = None) -> Result:
-        """Measures a client that prints its count ten times a second. If it reaches the total early, its last two thirds count."""
+        """Measures a client that prints its count ten times a second. It ends early at the total."""
         samples: list[Sample] = []
         with running(client, subprocess.PIPE) as child:
             deadline = time.monotonic() + 60
@@ -133,9 +137,13 @@ class Meter:
                 if int(line) > (samples[-1].count if samples else 0):
                     samples.append(self.sample(int(line), child))
                     deadline = samples[0].time + self.warm_up + self.seconds
+        return self._result_of(samples)
+
+    def _result_of(self, samples: list[Sample]) -> Result:
+        """Leaves out the warm-up, or the first third of a load that has ended early."""
         if len(samples) < 3:
             raise LoadFailed("too few samples; raise --scale")
-        if samples[-1].time < deadline - self.seconds / 3:
+        if samples[-1].time < samples[0].time + self.warm_up + self.seconds * 2 / 3:
             return samples[-1].since(samples[len(samples) // 3])
         return samples[-1].since(next(each for each in samples if each.time >= samples[0].time + self.warm_up))
 

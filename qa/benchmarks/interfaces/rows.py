@@ -91,8 +91,9 @@ def add_jobs(size: str) -> None:
         ROWS[f"{feature}/{library}-{concurrency}/{size}"] = Row(load(work, library, size, concurrency, order), peers)
     for path in "fast", "50ms":
         peers = {f"wrk-{connections}": load(post_with_wrk, path, size, connections) for connections in (10, 128)}
-        ROWS[f"webhook/{path}/{size}"] = Row(load(deliver, path, size), peers)
-        ROWS[f"webhook-by-key/{path}/{size}"] = Row(load(deliver, path, size, "key"), peers)
+        ROWS[f"webhook/{path}/{size}"] = Row(load(deliver, path, size, {}), peers)
+        ROWS[f"webhook-128/{path}/{size}"] = Row(load(deliver, path, size, {"max_in_flight": 128}), peers)
+        ROWS[f"webhook-by-key/{path}/{size}"] = Row(load(deliver, path, size, {"order": "key"}), peers)
 
 
 def add_options() -> None:

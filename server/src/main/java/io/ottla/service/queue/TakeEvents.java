@@ -189,6 +189,17 @@ public final class TakeEvents {
     }
   }
 
+  /** Takes from one partition, without first asking whether it has due events. Blocks. */
+  public TakeResult takeFrom(ServedQueue queue, QueuePartition partition, TakeRequest request) {
+    TakeOperation operation = new TakeOperation(queue, request);
+    try {
+      operation.takeFromPartition(partition, List.of(), request.mode());
+      return operation.toResult();
+    } catch (ServiceException e) {
+      return operation.toFailure(e.error());
+    }
+  }
+
   /** The state of a single take. Confined to the request's thread. */
   private final class TakeOperation {
     private final TakeRequest request;

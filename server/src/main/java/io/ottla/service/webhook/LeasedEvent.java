@@ -5,16 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.service.fetch.reader.EventUids;
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.service.queue.QueuePartition;
+import io.ottla.service.webhook.AckBatcher.Outcome;
 import io.ottla.service.webhook.WebhookClient.Exchange;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * An event that a sender has taken. It omits the record, which would keep the whole batch in memory
- * during the request. If an acknowledgement fails, the event is redelivered after its lease has
- * expired. Immutable.
+ * during the request. Immutable.
  *
  * @param checksum the last part of the event's uid
  * @param eventId the id with which the event was published, or an empty string
@@ -33,28 +34,27 @@ record LeasedEvent(
 
   /** Makes the event available again, without using an attempt. Blocks. */
   void returnToQueue() {
-    partition.tryAck(List.of(new Ack(AckType.RETURN, range.lease(), offset, offset + 1)));
+    partition.tryAck(List.of(returned().ack()));
   }
 
-  /** Makes the event a dead letter without an attempt. Blocks. */
-  void reject(String reason) {
-    partition.tryAck(
-        List.of(new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, reason)));
+  /** Returns the outcome that makes the event available again, without using an attempt. */
+  Outcome returned() {
+    var ack = new Ack(AckType.RETURN, range.lease(), offset, offset + 1);
+    return new Outcome(partition, ack, Optional.empty());
   }
 
-  /**
-   * Acknowledges the event and logs the attempt, in one journal entry. Blocks.
-   *
-   * @param mayDefer whether to wait briefly for a proposal to share
-   */
-  void acknowledge(AckType type, Exchange exchange, boolean mayDefer) {
+  /** Returns the outcome that makes the event a dead letter without an attempt. */
+  Outcome rejected(String reason) {
+    var ack = new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, reason);
+    return new Outcome(partition, ack, Optional.empty());
+  }
+
+  /** Returns the outcome of a request. */
+  Outcome attempted(AckType type, Exchange exchange) {
     long delayMs = type == AckType.RELEASE ? Ack.BACK_OFF : 0;
-    var ack =
-        new Ack(type, range.lease(), offset, offset + 1, delayMs, exchange.attempt().detail());
-    AttemptLogs.append(
+    return new Outcome(
         partition,
-        AttemptLogs.entryOf(exchange, offset, range.deliveries(), checksum, eventId),
-        List.of(ack),
-        mayDefer);
+        new Ack(type, range.lease(), offset, offset + 1, delayMs, exchange.attempt().detail()),
+        Optional.of(AttemptLogs.entryOf(exchange, offset, range.deliveries(), checksum, eventId)));
   }
 }

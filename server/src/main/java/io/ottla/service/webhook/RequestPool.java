@@ -54,7 +54,7 @@ final class RequestPool {
   /** Returns up to this many permits that no other webhook needs. Does not block. */
   Deque<Permit> acquireSpare(int wanted) {
     Deque<Permit> acquired = new ArrayDeque<>();
-    if (bodyMemory.shareOf(Claimant.current()).hasHalfOfLimitFree()) {
+    if (hasSpareMemory()) {
       while (acquired.size() < wanted) {
         Optional<Permit> spare = permits.tryAcquireSpare();
         if (spare.isEmpty()) {
@@ -64,6 +64,10 @@ final class RequestPool {
       }
     }
     return acquired;
+  }
+
+  boolean hasSpareMemory() {
+    return bodyMemory.shareOf(Claimant.current()).hasHalfOfLimitFree();
   }
 
   int used() {

@@ -1,5 +1,7 @@
 package io.ottla.service.webhook;
 
+import static io.ottla.state.queue.QueueCommand.AckAndTake.WORKER_TAG_MASK;
+
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
@@ -30,17 +32,23 @@ import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +57,10 @@ import org.slf4j.LoggerFactory;
  * Delivers one webhook's events from the partitions whose leader is on this node. It runs only when
  * it is woken or an event becomes due. While it has no backlog, it gets a new event by a hand-off.
  * Thread-safe; all mutable fields are guarded by {@code this}.
+ *
+ * <p>A request's slot is free at its response. The next event is usually waiting already, because
+ * the sender takes ahead what it expects to start within {@link #AHEAD_NANOS}. Invariant: events
+ * wait only while a request is running, so the end of one starts them or gives them back.
  */
 final class WebhookSender {
   private static final Logger LOG = LoggerFactory.getLogger(WebhookSender.class);
@@ -56,7 +68,14 @@ final class WebhookSender {
   /** The requests of one node, unless the webhook has a maximum in flight. */
   private static final int DEFAULT_REQUESTS = 10;
 
-  private static final int MAX_IN_FLIGHT_BYTES = 256 * 1024;
+  /** Bounds the bodies that a sender holds. It is multiplied for each ten of its requests. */
+  private static final int MAX_HELD_BYTES = 256 * 1024;
+
+  private static final long AHEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** An event that has waited this long for a slot is given back, so that its lease suffices. */
+  private static final long MAX_SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   private static final Duration PAUSE_AFTER_DOWNTIME = Duration.ofDays(5);
 
   /** After a request that took this long, the next one uses the pool for slow endpoints. */
@@ -76,7 +95,10 @@ final class WebhookSender {
   private final String name;
   private final OnDemandTask task;
   private final IntConsumer wakeAfterElection;
-  private final List<Delivery> inFlight = new ArrayList<>();
+  private final AckBatcher acks = new AckBatcher(this::wake);
+  private final long leaseTag = ThreadLocalRandom.current().nextLong(1, WORKER_TAG_MASK + 1);
+  private final Set<Taken> inFlight = Collections.newSetFromMap(new IdentityHashMap<>(1));
+  private final Deque<Taken> waiting = new ArrayDeque<>(0);
 
   /** Whether the other nodes have been queried for a wait that the endpoint asked of them. */
   private final AtomicBoolean hasAdoptedThrottle = new AtomicBoolean();
@@ -88,6 +110,14 @@ final class WebhookSender {
   private long takeCount;
   private Phase phase = Phase.CHECKING;
   private boolean isSlow;
+  private long heldBytes;
+  private int lastBodyBytes;
+
+  /** A moving average of the requests' durations. */
+  private long requestNanos = TimeUnit.SECONDS.toNanos(1);
+
+  /** The partition of the task's last take, if that filled all slots; otherwise null. */
+  private @Nullable QueueKey backlogPartition;
 
   /** Ensures that the task and a hand-off never take events at the same time. */
   private enum Phase {
@@ -105,13 +135,12 @@ final class WebhookSender {
   }
 
   /**
-   * A running request.
+   * An event whose request is waiting or running.
    *
-   * @param breaker the breaker that admitted it, so that a late response has no effect after a
-   *     reset
+   * @param released completes when the sender no longer holds the message
    */
-  private record Delivery(
-      WebhookMessage message, LeasedEvent event, CircuitBreaker breaker, boolean isProbe) {}
+  private record Taken(
+      WebhookMessage message, LeasedEvent event, long atNanos, CompletableFuture<Void> released) {}
 
   /**
    * Creates an idle sender.
@@ -142,7 +171,7 @@ final class WebhookSender {
 
   /** Returns whether the sender has no thread, timer or request. */
   synchronized boolean isIdle() {
-    return inFlight.isEmpty() && phase != Phase.TAKING && task.isIdle();
+    return inFlight.isEmpty() && phase != Phase.TAKING && task.isIdle() && acks.isIdle();
   }
 
   /** Starts requests for a batch of events, and returns the milliseconds until the next run. */
@@ -155,7 +184,12 @@ final class WebhookSender {
       return OnDemandTask.RETRY_MS;
     }
     long untilDueMs =
-        queue.partitions().stream().mapToLong(this::untilDueMs).min().orElse(OnDemandTask.IDLE);
+        partitionToTakeAhead(queue).isPresent()
+            ? 0
+            : queue.partitions().stream()
+                .mapToLong(this::untilDueMs)
+                .min()
+                .orElse(OnDemandTask.IDLE);
     if (!tryEnter(untilDueMs > 0 ? Phase.CAUGHT_UP : Phase.CHECKING)) {
       return OnDemandTask.IDLE;
     }
@@ -171,18 +205,26 @@ final class WebhookSender {
     if (waitMs > 0) {
       return waitMs;
     }
-    int maxEvents = maxEvents(queue);
-    if (maxEvents == 0) {
-      return OnDemandTask.IDLE; // The end of a request wakes the sender.
-    }
-    return Permissions.backgroundClaimant(queue.queue().owner()).call(() -> send(maxEvents));
+    return Permissions.backgroundClaimant(queue.queue().owner()).call(() -> send(queue.queue()));
+  }
+
+  /**
+   * Returns where to go on, if the webhook has a maximum in flight and a backlog. Queries would
+   * report no due event there, because the sender's own leases have reached that maximum.
+   */
+  private synchronized Optional<QueuePartition> partitionToTakeAhead(ServedQueue queue) {
+    return queue.queue().settings().delivery().maxInFlight() == 0 || maxAhead(queue.queue()) == 0
+        ? Optional.empty()
+        : queue.partitions().stream()
+            .filter(partition -> partition.key().equals(backlogPartition))
+            .findAny();
   }
 
   /** Asks as a worker does, so that a node whose sender cannot use the turn does not keep it. */
   private void askForTurn(ServedQueue queue) {
     if (queue.queue().settings().delivery().takesTurns()
         && !breaker().isOpen()
-        && maxEvents(queue) > 0) {
+        && freeSlots(queue.queue()) > 0) {
       for (QueuePartition partition : queue.partitions()) {
         var _ = partition.query(new QueueQuery.DueEvents(1));
       }
@@ -192,11 +234,6 @@ final class WebhookSender {
   /** A URL that was set together with a filter must not get the jobs of the previous filter. */
   private static boolean awaitsFilter(ServedQueue queue) {
     return queue.partitions().stream().anyMatch(QueuePartition::awaitsFilter);
-  }
-
-  private int maxEvents(ServedQueue queue) {
-    int freeSlots = inFlightBytes() < MAX_IN_FLIGHT_BYTES ? freeSlots() : 0;
-    return queue.queue().settings().orderedByPartition() ? Math.min(1, freeSlots) : freeSlots;
   }
 
   /**
@@ -219,7 +256,7 @@ final class WebhookSender {
     if (queue == null || queue.queue().settings().paused()) {
       return Optional.empty();
     }
-    int maxEvents = (int) Math.min(eventCount, maxEvents(queue));
+    int maxEvents = (int) Math.min(eventCount, freeSlots(queue.queue()));
     return Permissions.backgroundClaimant(queue.queue().owner())
         .call(() -> handOff(queue, maxEvents));
   }
@@ -231,7 +268,7 @@ final class WebhookSender {
     }
     setPhase(Phase.TAKING);
     var memory = new MemoryReservation(pool().bodyMemory());
-    TakeRequest request = nextTake(permits.size(), memory);
+    TakeRequest request = nextTake(queue.queue(), permits.size(), TakeMode.NEW, memory);
     QueuePartition partition = queue.partitions().getFirst();
     AckAndTake command = request.newTake(partition.rules());
     Claimant claimant = Claimant.current();
@@ -278,59 +315,89 @@ final class WebhookSender {
   }
 
   /** Waits for capacity, starts requests, and returns the milliseconds until the next run. */
-  private long send(int maxEvents) {
+  private long send(Queue queue) {
     RequestPool pool = pool();
-    Deque<Permit> permits = pool.acquire(maxEvents, hasRunningRequests());
-    if (permits.isEmpty()) {
+    int slots = freeSlots(queue);
+    int ahead = pool.hasSpareMemory() ? wantedAhead(queue) : 0;
+    if (slots + ahead == 0) {
+      return OnDemandTask.IDLE; // The end of a request wakes the sender.
+    }
+    Deque<Permit> permits =
+        slots == 0 ? new ArrayDeque<>() : pool.acquire(slots, hasRunningRequests());
+    int maxEvents = permits.size() < slots ? permits.size() : slots + ahead;
+    if (maxEvents == 0) {
       return OnDemandTask.RETRY_MS;
     }
     var memory = new MemoryReservation(pool.bodyMemory());
     setPhase(Phase.TAKING);
-    TakeCall call =
-        () -> {
-          // The webhook may have changed during the wait for capacity.
-          ServedQueue queue = localQueue().orElse(null);
-          return queue == null || !webhooks.isActive(this) || awaitsFilter(queue)
-              ? Optional.empty()
-              : Optional.of(webhooks.takeEvents.take(queue, nextTake(permits.size(), memory)));
-        };
-    if (!startRequests(call, permits, memory)) {
+    if (!startRequests(() -> take(maxEvents, slots, memory), permits, memory)) {
       backOff();
     }
     return 0;
   }
 
+  private Optional<TakeResult> take(int maxEvents, int slots, MemoryReservation memory)
+      throws InterruptedException {
+    // The webhook may have changed during the wait for capacity.
+    ServedQueue queue = localQueue().orElse(null);
+    if (queue == null || !webhooks.isActive(this) || awaitsFilter(queue)) {
+      return Optional.empty();
+    }
+    QueuePartition partition = partitionToTakeAhead(queue).orElse(null);
+    TakeRequest request =
+        nextTake(
+            queue.queue(), maxEvents, partition == null ? TakeMode.NEW : TakeMode.AHEAD, memory);
+    TakeResult result =
+        partition == null
+            ? webhooks.takeEvents.take(queue, request)
+            : webhooks.takeEvents.takeFrom(queue, partition, request);
+    synchronized (this) {
+      List<QueueEvent> events = result.events();
+      backlogPartition =
+          events.size() >= Math.max(1, slots) ? events.getFirst().partition().key() : null;
+    }
+    return Optional.of(result);
+  }
+
   /**
-   * Starts a request for each event of a take, and ends the phase {@code TAKING}. Closes the
+   * Queues a request for each event of a take, and ends the phase {@code TAKING}. Closes the
    * permits and the memory. Returns false if the take has failed.
    */
   private boolean startRequests(TakeCall call, Deque<Permit> permits, MemoryReservation memory) {
-    List<CompletableFuture<?>> requests = new ArrayList<>();
+    List<Taken> taken = new ArrayList<>();
     try {
       Optional<TakeResult> result = call.run();
       for (QueueEvent event : result.map(TakeResult::events).orElse(List.of())) {
         LeasedEvent leased = LeasedEvent.of(event);
         Optional<WebhookMessage> message = WebhookMessage.of(event);
-        if (message.isEmpty()) {
-          leased.reject("the headers exceed " + RequestHeaders.MAX_EVENT_CHARS + " characters");
-          continue;
+        if (message.isPresent()) {
+          taken.add(new Taken(message.get(), leased, System.nanoTime(), new CompletableFuture<>()));
+        } else {
+          String reason = "the headers exceed " + RequestHeaders.MAX_EVENT_CHARS + " characters";
+          acks.add(leased.rejected(reason), /* mayDefer= */ false);
         }
-        admit(leased, message.get())
-            .ifPresentOrElse(
-                delivery -> requests.add(deliverAsync(delivery, permits.pop())),
-                leased::returnToQueue);
       }
       return result.flatMap(TakeResult::error).isEmpty();
     } catch (InterruptedException e) {
       return false; // The server is shutting down.
     } finally {
-      permits.forEach(Permit::close);
       var _ =
-          CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
-              .whenComplete((_, _) -> memory.close());
-      setPhase(Phase.CHECKING);
-      wake();
+          CompletableFuture.allOf(
+                  taken.stream().map(Taken::released).toArray(CompletableFuture<?>[]::new))
+              .thenRun(memory::close);
+      endTake(taken, permits);
     }
+  }
+
+  private synchronized void endTake(List<Taken> taken, Deque<Permit> permits) {
+    for (Taken each : taken) {
+      waiting.add(each);
+      lastBodyBytes = each.message().body().length;
+      heldBytes += lastBodyBytes;
+    }
+    startWaiting(permits);
+    setPhase(Phase.CHECKING);
+    wake();
   }
 
   /** Waits without reacting to wakeups, because a take that returns its events causes one. */
@@ -363,79 +430,134 @@ final class WebhookSender {
     return !inFlight.isEmpty();
   }
 
-  private synchronized long inFlightBytes() {
-    return inFlight.stream().mapToLong(delivery -> delivery.message().body().length).sum();
-  }
-
-  private synchronized int freeSlots() {
-    return Math.max(0, (breaker().isOpen() ? 1 : maxRequests()) - inFlight.size());
-  }
-
-  private int maxRequests() {
-    int maxInFlight =
-        definition().map(queue -> queue.settings().delivery().maxInFlight()).orElse(0);
+  private static int maxRequests(Queue queue) {
+    int maxInFlight = queue.settings().delivery().maxInFlight();
     return maxInFlight == 0 ? DEFAULT_REQUESTS : Math.min(maxInFlight, Lease.MAX_EVENTS);
   }
 
-  private synchronized TakeRequest nextTake(int maxEvents, MemoryReservation memory) {
+  private static int maxHeldBytes(Queue queue) {
+    return MAX_HELD_BYTES * Math.clamp(maxRequests(queue) / DEFAULT_REQUESTS, 1, 16);
+  }
+
+  private synchronized int slots(Queue queue) {
+    return breaker().isOpen() ? 1 : maxRequests(queue);
+  }
+
+  /** Returns how many events to take whose requests can start at once. */
+  private synchronized int freeSlots(Queue queue) {
+    int free =
+        heldBytes < maxHeldBytes(queue) ? slots(queue) - inFlight.size() - waiting.size() : 0;
+    return Math.clamp(free, 0, queue.settings().orderedByPartition() ? 1 : Lease.MAX_EVENTS);
+  }
+
+  /** Returns how many events may wait for a slot. */
+  private synchronized int maxAhead(Queue queue) {
+    if (breaker().isOpen() || !queue.settings().allowsTakeAhead()) {
+      return 0;
+    }
+    int requests = maxRequests(queue);
+    int maxHeld = Math.min(Lease.MAX_EVENTS, maxHeldBytes(queue) / Math.max(1, lastBodyBytes));
+    return Math.clamp(requests * AHEAD_NANOS / requestNanos, 0, Math.max(0, maxHeld - requests));
+  }
+
+  /** Returns how many events to take ahead now. That waits until half have started. */
+  private synchronized int wantedAhead(Queue queue) {
+    int max = maxAhead(queue);
+    return 2 * waiting.size() <= max ? max - waiting.size() : 0;
+  }
+
+  private synchronized TakeRequest nextTake(
+      Queue queue, int maxEvents, TakeMode mode, MemoryReservation memory) {
     takeCount++;
     // An event that has failed before may fail again, which would say nothing about the endpoint.
     boolean prefersUntried = breaker.isOpen() || takeCount % RETRIES_FIRST_ONE_IN != 0;
-    var limits = new ReadLimits(maxEvents, MAX_IN_FLIGHT_BYTES, Duration.ZERO, memory);
-    return new TakeRequest(
-        Lease.randomId(), TakeMode.NEW, Map.of(), limits, _ -> {}, prefersUntried, false, false);
+    var limits = new ReadLimits(maxEvents, maxHeldBytes(queue), Duration.ZERO, memory);
+    long lease = (Lease.randomId() & ~WORKER_TAG_MASK) | leaseTag;
+    return new TakeRequest(lease, mode, Map.of(), limits, _ -> {}, prefersUntried, false, false);
   }
 
-  /** Registers a request for the event, unless a change during the take no longer allows it. */
-  private synchronized Optional<Delivery> admit(LeasedEvent event, WebhookMessage message) {
-    if (webhooks.isStopped()
-        || breaker().waitMs() > 0
-        || freeSlots() == 0
-        || !url.equals(urlOf(event.partition().queue()))) {
-      return Optional.empty();
+  /**
+   * Starts the waiting requests for which there are slots, and gives back the events that may no
+   * longer be sent. Uses these permits first, and closes the rest.
+   */
+  private synchronized void startWaiting(Deque<Permit> permits) {
+    while (!waiting.isEmpty()) {
+      Taken next = waiting.getFirst();
+      boolean mayStart = mayStart(next);
+      if (mayStart && inFlight.size() >= slots(next.event().partition().queue())) {
+        break;
+      }
+      if (mayStart && permits.isEmpty()) {
+        permits.addAll(pool().acquireSpare(1));
+      }
+      if (mayStart && !permits.isEmpty()) {
+        start(waiting.pop(), permits.pop());
+      } else if (mayStart && !inFlight.isEmpty()) {
+        break;
+      } else {
+        acks.add(next.event().returned(), /* mayDefer= */ false);
+        release(waiting.pop());
+      }
     }
-    var delivery = new Delivery(message, event, breaker, breaker.isOpen());
-    inFlight.add(delivery);
-    lastPartition = event.partition().key();
-    return Optional.of(delivery);
+    permits.forEach(Permit::close);
   }
 
-  private CompletableFuture<?> deliverAsync(Delivery delivery, Permit permit) {
-    Claimant claimant = Claimant.current();
-    return CompletableFuture.runAsync(
+  private synchronized boolean mayStart(Taken taken) {
+    return !webhooks.isStopped()
+        && breaker().waitMs() <= 0
+        && System.nanoTime() - taken.atNanos() < MAX_SLOT_WAIT_NANOS
+        && definition().equals(Optional.of(taken.event().partition().queue()));
+  }
+
+  private synchronized void start(Taken taken, Permit permit) {
+    inFlight.add(taken);
+    lastPartition = taken.event().partition().key();
+    // A late response must have no effect on the breaker that a reset has created.
+    CircuitBreaker admittedBy = breaker;
+    boolean isProbe = breaker.isOpen();
+    Runnable request =
         () -> {
           try {
-            claimant.run(() -> deliver(delivery));
+            deliver(taken, admittedBy, isProbe);
           } catch (RuntimeException | Error e) {
             LOG.error("webhook delivery failed unexpectedly: name={}", name, e);
           } finally {
             permit.close();
-            finish(delivery);
+            finish(taken);
           }
-        },
-        Thread::startVirtualThread);
+        };
+    Claimant claimant = Claimant.current();
+    Thread.startVirtualThread(() -> claimant.run(request));
   }
 
-  private synchronized void finish(Delivery delivery) {
-    inFlight.remove(delivery);
+  private synchronized void finish(Taken taken) {
+    inFlight.remove(taken);
+    release(taken);
+    startWaiting(new ArrayDeque<>());
     notifyAll();
-    wake();
+    if (waiting.isEmpty() || wantedAhead(taken.event().partition().queue()) > 0) {
+      wake();
+    }
   }
 
-  private void deliver(Delivery delivery) {
-    LeasedEvent event = delivery.event();
+  private synchronized void release(Taken taken) {
+    heldBytes -= taken.message().body().length;
+    taken.released().complete(null);
+  }
+
+  private void deliver(Taken taken, CircuitBreaker admittedBy, boolean isProbe) {
+    LeasedEvent event = taken.event();
     Exchange exchange;
     try {
       exchange =
-          webhooks.client.post(
-              event.partition().queue().webhook().orElseThrow(), delivery.message());
+          webhooks.client.post(event.partition().queue().webhook().orElseThrow(), taken.message());
     } catch (ServiceException e) {
       // Too many DNS lookups are unfinished, so no attempt was made.
       backOff();
-      event.returnToQueue();
+      acks.add(event.returned(), /* mayDefer= */ false);
       return;
     }
-    record(exchange, delivery.breaker(), delivery.isProbe());
+    record(exchange, admittedBy, isProbe);
     DeliveryAttempt attempt = exchange.attempt();
     DeliveryOutcome outcome = DeliveryOutcome.of(attempt);
     webhooks.countRequest(outcome);
@@ -443,26 +565,19 @@ final class WebhookSender {
         switch (outcome) {
           case ACCEPTED, REJECTED -> false;
           // Probes and retries count, or an event that is always throttled would never finish.
-          case THROTTLED -> !delivery.isProbe() && event.range().deliveries() == 1;
-          case UNAVAILABLE -> isDownForAllNodes(delivery.breaker()) && pause(attempt);
-          case GONE -> !isCurrent(delivery.breaker()) || pause(attempt);
+          case THROTTLED -> !isProbe && event.range().deliveries() == 1;
+          case UNAVAILABLE -> isDownForAllNodes(admittedBy) && pause(attempt);
+          case GONE -> !isCurrent(admittedBy) || pause(attempt);
         };
     AckType onFailure = isReturned ? AckType.RETURN : AckType.RELEASE;
     boolean isAccepted = outcome == DeliveryOutcome.ACCEPTED;
-    event.acknowledge(
-        isAccepted ? AckType.ACCEPT : onFailure,
-        exchange,
-        isAccepted && mayDeferAcceptance() && !event.partition().isAcceptanceUrgent());
+    acks.add(
+        event.attempted(isAccepted ? AckType.ACCEPT : onFailure, exchange),
+        isAccepted && isCaughtUp() && !event.partition().isAcceptanceUrgent());
   }
 
-  /**
-   * A deferred acceptance keeps its request slot and permit, so nothing must be waiting for them.
-   */
-  private synchronized boolean mayDeferAcceptance() {
-    return phase == Phase.CAUGHT_UP
-        && inFlight.size() <= maxRequests() / 2
-        && inFlightBytes() <= MAX_IN_FLIGHT_BYTES / 2
-        && pool().waitingWebhooks() == 0;
+  private synchronized boolean isCaughtUp() {
+    return phase == Phase.CAUGHT_UP && waiting.isEmpty();
   }
 
   /** Returns whether no node has reached the endpoint for {@link #PAUSE_AFTER_DOWNTIME}. */
@@ -496,6 +611,7 @@ final class WebhookSender {
     boolean isDown;
     synchronized (this) {
       isSlow = exchange.duration().compareTo(SLOW_REQUEST) >= 0;
+      requestNanos = Math.ceilDiv(7 * requestNanos + exchange.duration().toNanos(), 8);
       if (outcome != DeliveryOutcome.UNAVAILABLE) {
         lastResponse = attempt;
       }
@@ -551,16 +667,23 @@ final class WebhookSender {
   }
 
   /**
-   * Waits for the running take and requests, and returns the events of the requests that remain.
+   * Waits for the running take, requests and acknowledgements, and returns the remaining events.
    *
    * @param deadlineNanos on the {@link System#nanoTime} scale
    */
-  synchronized List<LeasedEvent> awaitResponses(long deadlineNanos) throws InterruptedException {
+  List<LeasedEvent> drain(long deadlineNanos) throws InterruptedException {
+    List<LeasedEvent> remaining = awaitResponses(deadlineNanos);
+    acks.awaitIdle(deadlineNanos);
+    return remaining;
+  }
+
+  private synchronized List<LeasedEvent> awaitResponses(long deadlineNanos)
+      throws InterruptedException {
     while ((phase == Phase.TAKING || !inFlight.isEmpty())
         && deadlineNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
     }
-    return inFlight.stream().map(Delivery::event).toList();
+    return Stream.concat(inFlight.stream(), waiting.stream()).map(Taken::event).toList();
   }
 
   private static String urlOf(Queue queue) {

@@ -72,7 +72,15 @@ final class Take {
     this.command = command;
     this.failures = failures;
     this.remaining = command.maxEvents();
-    this.allowance = view.allowance();
+    this.allowance =
+        command.mode() == TakeMode.AHEAD && holdsAllLeases()
+            ? state.throttle.allowanceOfOnlyWorker(state.leased, nowMs)
+            : view.allowance();
+  }
+
+  private boolean holdsAllLeases() {
+    return state.leased.ranges().stream()
+        .allMatch(range -> range.dueMs() <= nowMs || command.hasTagOf(range.lease()));
   }
 
   /**

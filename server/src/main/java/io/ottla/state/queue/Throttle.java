@@ -108,14 +108,23 @@ final class Throttle {
 
   /** Returns how many deliveries may be made now. May be negative. */
   long allowance(LeasedRangeSet leased, long nowMs) {
+    return Math.min(allowanceByTime(nowMs), freeSlots(leased, nowMs));
+  }
+
+  /**
+   * Like {@link #allowance}, for a worker that has all leases here and obeys the maximum itself.
+   */
+  long allowanceOfOnlyWorker(LeasedRangeSet leased, long nowMs) {
+    return inFlightElsewhere == 0 ? allowanceByTime(nowMs) : allowance(leased, nowMs);
+  }
+
+  private long allowanceByTime(long nowMs) {
     if (nowMs < heldUntilMs || (rules.takesTurns() && !isHolder())) {
       return 0;
     }
-    long byRate =
-        rules.rateJobs() == 0
-            ? QueueState.NEVER
-            : Math.floorDiv(-untilDeliveryNanos(nowMs), rules.intervalNanos()) + 1;
-    return Math.min(byRate, freeSlots(leased, nowMs));
+    return rules.rateJobs() == 0
+        ? QueueState.NEVER
+        : Math.floorDiv(-untilDeliveryNanos(nowMs), rules.intervalNanos()) + 1;
   }
 
   private long untilDeliveryNanos(long nowMs) {

@@ -61,7 +61,8 @@ final class HeldJobs {
     try {
       for (Delivery next = deliveries.getFirst(); next != null; ) {
         started++;
-        next = process.test(next) && System.nanoTime() - startNanos < MAX_HOLD_NANOS ? poll() : null;
+        next =
+            process.test(next) && System.nanoTime() - startNanos < MAX_HOLD_NANOS ? poll() : null;
       }
     } finally {
       expiry.cancel(false);

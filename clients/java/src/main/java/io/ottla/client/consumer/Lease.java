@@ -1,7 +1,5 @@
 package io.ottla.client.consumer;
 
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import io.ottla.client.OttlaException;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Request;
@@ -15,6 +13,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lease on one event. It is lost only if the server says so, or at the time limit, so it can

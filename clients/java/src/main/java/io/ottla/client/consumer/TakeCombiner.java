@@ -1,6 +1,5 @@
 package io.ottla.client.consumer;
 
-import java.util.function.Supplier;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
@@ -19,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -249,9 +249,11 @@ final class TakeCombiner {
     for (int i = 0; i < response.events().size(); i++) {
       ConsumerRecord event = response.events().get(i);
       int attempt = response.deliveries().get(i);
-      Supplier<String> label = () ->
-          "queue=%s topic=%s partition=%s offset=%s delivery=%s"
-              .formatted(queue.name(), event.topic(), event.partition(), event.offset(), attempt);
+      Supplier<String> label =
+          () ->
+              "queue=%s topic=%s partition=%s offset=%s delivery=%s"
+                  .formatted(
+                      queue.name(), event.topic(), event.partition(), event.offset(), attempt);
       Duration duration = Duration.ofMillis(fields.number("lease_ms"));
       var lease = new Lease(queue, response.leases().get(i), duration, label);
       deliveries.add(new Delivery(event, attempt, lease, fields.count("time_limit_ms")));

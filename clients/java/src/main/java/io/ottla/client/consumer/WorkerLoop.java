@@ -1,8 +1,8 @@
 package io.ottla.client.consumer;
 
-import io.ottla.client.consumer.TakeCombiner.Taken;
 import io.ottla.client.OttlaException;
 import io.ottla.client.consumer.TakeCombiner.Delivery;
+import io.ottla.client.consumer.TakeCombiner.Taken;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Retries;
 import java.util.List;
@@ -67,7 +67,8 @@ final class WorkerLoop implements Runnable {
     this.handler = handler;
     this.closed = closed;
     this.held =
-        new HeldJobs(timer, (finished, unstarted) -> acknowledge(finished, Outcome.ACCEPT, unstarted));
+        new HeldJobs(
+            timer, (finished, unstarted) -> acknowledge(finished, Outcome.ACCEPT, unstarted));
   }
 
   @Override
@@ -257,7 +258,8 @@ final class WorkerLoop implements Runnable {
         }
         return;
       } catch (OttlaException e) {
-        String detail = (leases.isEmpty() ? unstarted : leases).getFirst().label() + ": " + e.getMessage();
+        String detail =
+            (leases.isEmpty() ? unstarted : leases).getFirst().label() + ": " + e.getMessage();
         if (e.status() > 0 && !e.retriable() && outcome.delayMs() != null) {
           queue.warn("Retry delay rejected, using the queue's backoff: " + detail);
           acknowledge(leases, new Outcome("release", outcome.reason(), null), unstarted);
