@@ -186,6 +186,16 @@ class Fixture {
   }
 }
 
+/** Publishes quick jobs until the worker has asked for several at once. Returns how many it has accepted. */
+async function runUntilTakingAhead(fixture) {
+  let count = 0;
+  while (!fixture.proxy.requests.some((request) => request.includes('max_events'))) {
+    await fixture.publish(Array(50).fill('ok'));
+    await fixture.awaitCounts({ accepted: (count += 50) });
+  }
+  return count;
+}
+
 /** Checks that the action fails both attempts of its event, and no other event. Returns the worker's log. */
 async function failOneEvent(fixture, action, settings) {
   const worker = await fixture.startWorker([action, 'ok'], settings);
@@ -399,6 +409,43 @@ const cases = {
     assert.equal(await worker.exitCode, 0);
     assert.equal((await fixture.queue()).accepted, 3);
     await fixture.assertUntried(3);
+  },
+
+  async 'take-ahead'(fixture) {
+    await fixture.createQueue([], { max_deliveries: 3, lease_ms: 600_000 });
+    const worker = fixture.start('work');
+    const accepted = await runUntilTakingAhead(fixture);
+    await fixture.publish([...Array(20).fill('ok'), 'wait', ...Array(20).fill('ok')]);
+
+    await fixture.awaitCounts({ accepted: accepted + 20, in_flight: 1, ready: 20 });
+    worker.finishHandler();
+    await fixture.awaitCounts({ accepted: accepted + 41 });
+    assert.deepEqual(worker.calls, Array.from({ length: accepted + 41 }, (_, offset) => `${offset} 1`));
+  },
+
+  async 'stop-while-ahead'(fixture) {
+    await fixture.createQueue([], { max_deliveries: 3, lease_ms: 600_000 });
+    const worker = fixture.start('work');
+    await runUntilTakingAhead(fixture);
+    fixture.intercept = async (body) => {
+      if (!body.includes('max_events')) return;
+      fixture.intercept = () => {};
+      await worker.stop();
+    };
+    while (!worker.log.includes('stopping')) await fixture.publish(Array(100).fill('ok'));
+
+    assert.equal(await worker.exitCode, 0);
+    await fixture.awaitCounts({ accepted: worker.calls.length, in_flight: 0, retrying: 0 });
+  },
+
+  async 'no-take-ahead'(fixture) {
+    await fixture.startWorker(Array(100).fill('ok'), { max_deliveries: 2 });
+    await fixture.awaitCounts({ accepted: 100 });
+    await fixture.alterQueue({ max_deliveries: 3, max_in_flight: 100 });
+    await fixture.publish(Array(100).fill('ok'));
+    await fixture.awaitCounts({ accepted: 200 });
+
+    assert.doesNotMatch(fixture.proxy.requests.join(), /max_events/);
   },
 
   async 'shared-request'(fixture) {

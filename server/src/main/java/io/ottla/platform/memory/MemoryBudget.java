@@ -69,7 +69,7 @@ public record MemoryBudget(
    * needs scans counts at least twice. After an hour of deliveries, the measured sizes are 706
    * bytes, 913 with a filter, and 1,169 with order by key.
    */
-  private static final int QUEUE_PARTITION_REPLICA_BYTES = 720;
+  public static final int QUEUE_PARTITION_REPLICA_BYTES = 720;
 
   /**
    * Queues get an additional third of the heap above this size, up to {@link
@@ -79,6 +79,9 @@ public record MemoryBudget(
   private static final long EXTRA_QUEUE_HEAP_BYTES = 512L << 20;
 
   private static final long MAX_EXTRA_QUEUE_BYTES = 128L << 20;
+
+  /** With the default memory, this much lets one server have 4,000 such queues. */
+  private static final long MAX_QUEUE_LOAN_BYTES = 48L << 20;
 
   /**
    * Footprint of the cached entries of a group's current and previous journal files. The replicas
@@ -200,6 +203,15 @@ public record MemoryBudget(
    */
   public long stateBytesFor(int currentBrokers) {
     return stateBytes + Math.max(0L, maxBrokers - currentBrokers) * brokerBytes;
+  }
+
+  /**
+   * Returns how many partition replicas queues may consume beyond {@link #queuePartitionReplicas}.
+   * They borrow that memory from {@link #stateBytesFor}, up to half of what unused brokers add.
+   */
+  public long queueLoanReplicas(int currentBrokers) {
+    long bytes = Math.min((stateBytesFor(currentBrokers) - stateBytes) / 2, MAX_QUEUE_LOAN_BYTES);
+    return bytes / QUEUE_PARTITION_REPLICA_BYTES;
   }
 
   /**

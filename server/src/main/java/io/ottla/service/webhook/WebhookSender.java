@@ -24,6 +24,7 @@ import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.service.webhook.WebhookClient.Exchange;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -59,19 +60,11 @@ import org.slf4j.LoggerFactory;
  * Thread-safe; all mutable fields are guarded by {@code this}.
  *
  * <p>A request's slot is free at its response. The next event is usually waiting already, because
- * the sender takes ahead what it expects to start within {@link #AHEAD_NANOS}. Invariant: events
- * wait only while a request is running, so the end of one starts them or gives them back.
+ * the sender takes ahead; see {@link RequestWindow}. Invariant: events wait only while a request is
+ * running, so the end of one starts them or gives them back.
  */
 final class WebhookSender {
   private static final Logger LOG = LoggerFactory.getLogger(WebhookSender.class);
-
-  /** The requests of one node, unless the webhook has a maximum in flight. */
-  private static final int DEFAULT_REQUESTS = 10;
-
-  /** Bounds the bodies that a sender holds. It is multiplied for each ten of its requests. */
-  private static final int MAX_HELD_BYTES = 256 * 1024;
-
-  private static final long AHEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /** An event that has waited this long for a slot is given back, so that its lease suffices. */
   private static final long MAX_SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -98,6 +91,7 @@ final class WebhookSender {
   private final AckBatcher acks = new AckBatcher(this::wake);
   private final long leaseTag = ThreadLocalRandom.current().nextLong(1, WORKER_TAG_MASK + 1);
   private final Set<Taken> inFlight = Collections.newSetFromMap(new IdentityHashMap<>(1));
+  private final RequestWindow window = new RequestWindow();
   private final Deque<Taken> waiting = new ArrayDeque<>(0);
 
   /** Whether the other nodes have been queried for a wait that the endpoint asked of them. */
@@ -110,11 +104,6 @@ final class WebhookSender {
   private long takeCount;
   private Phase phase = Phase.CHECKING;
   private boolean isSlow;
-  private long heldBytes;
-  private int lastBodyBytes;
-
-  /** A moving average of the requests' durations. */
-  private long requestNanos = TimeUnit.SECONDS.toNanos(1);
 
   /** The partition of the task's last take, if that filled all slots; otherwise null. */
   private @Nullable QueueKey backlogPartition;
@@ -213,7 +202,9 @@ final class WebhookSender {
    * report no due event there, because the sender's own leases have reached that maximum.
    */
   private synchronized Optional<QueuePartition> partitionToTakeAhead(ServedQueue queue) {
-    return queue.queue().settings().delivery().maxInFlight() == 0 || maxAhead(queue.queue()) == 0
+    QueueSettings settings = queue.queue().settings();
+    return settings.delivery().maxInFlight() == 0
+            || window.maxAhead(settings, breaker().isOpen()) == 0
         ? Optional.empty()
         : queue.partitions().stream()
             .filter(partition -> partition.key().equals(backlogPartition))
@@ -392,8 +383,7 @@ final class WebhookSender {
   private synchronized void endTake(List<Taken> taken, Deque<Permit> permits) {
     for (Taken each : taken) {
       waiting.add(each);
-      lastBodyBytes = each.message().body().length;
-      heldBytes += lastBodyBytes;
+      window.onTaken(each.message().body().length);
     }
     startWaiting(permits);
     setPhase(Phase.CHECKING);
@@ -430,40 +420,12 @@ final class WebhookSender {
     return !inFlight.isEmpty();
   }
 
-  private static int maxRequests(Queue queue) {
-    int maxInFlight = queue.settings().delivery().maxInFlight();
-    return maxInFlight == 0 ? DEFAULT_REQUESTS : Math.min(maxInFlight, Lease.MAX_EVENTS);
-  }
-
-  private static int maxHeldBytes(Queue queue) {
-    return MAX_HELD_BYTES * Math.clamp(maxRequests(queue) / DEFAULT_REQUESTS, 1, 16);
-  }
-
-  private synchronized int slots(Queue queue) {
-    return breaker().isOpen() ? 1 : maxRequests(queue);
-  }
-
-  /** Returns how many events to take whose requests can start at once. */
   private synchronized int freeSlots(Queue queue) {
-    int free =
-        heldBytes < maxHeldBytes(queue) ? slots(queue) - inFlight.size() - waiting.size() : 0;
-    return Math.clamp(free, 0, queue.settings().orderedByPartition() ? 1 : Lease.MAX_EVENTS);
+    return window.freeSlots(queue.settings(), breaker().isOpen());
   }
 
-  /** Returns how many events may wait for a slot. */
-  private synchronized int maxAhead(Queue queue) {
-    if (breaker().isOpen() || !queue.settings().allowsTakeAhead()) {
-      return 0;
-    }
-    int requests = maxRequests(queue);
-    int maxHeld = Math.min(Lease.MAX_EVENTS, maxHeldBytes(queue) / Math.max(1, lastBodyBytes));
-    return Math.clamp(requests * AHEAD_NANOS / requestNanos, 0, Math.max(0, maxHeld - requests));
-  }
-
-  /** Returns how many events to take ahead now. That waits until half have started. */
   private synchronized int wantedAhead(Queue queue) {
-    int max = maxAhead(queue);
-    return 2 * waiting.size() <= max ? max - waiting.size() : 0;
+    return window.wantedAhead(queue.settings(), breaker().isOpen());
   }
 
   private synchronized TakeRequest nextTake(
@@ -471,7 +433,9 @@ final class WebhookSender {
     takeCount++;
     // An event that has failed before may fail again, which would say nothing about the endpoint.
     boolean prefersUntried = breaker.isOpen() || takeCount % RETRIES_FIRST_ONE_IN != 0;
-    var limits = new ReadLimits(maxEvents, maxHeldBytes(queue), Duration.ZERO, memory);
+    var limits =
+        new ReadLimits(
+            maxEvents, RequestWindow.maxHeldBytes(queue.settings()), Duration.ZERO, memory);
     long lease = (Lease.randomId() & ~WORKER_TAG_MASK) | leaseTag;
     return new TakeRequest(lease, mode, Map.of(), limits, _ -> {}, prefersUntried, false, false);
   }
@@ -484,7 +448,10 @@ final class WebhookSender {
     while (!waiting.isEmpty()) {
       Taken next = waiting.getFirst();
       boolean mayStart = mayStart(next);
-      if (mayStart && inFlight.size() >= slots(next.event().partition().queue())) {
+      if (mayStart
+          && inFlight.size()
+              >= RequestWindow.slots(
+                  next.event().partition().queue().settings(), breaker.isOpen())) {
         break;
       }
       if (mayStart && permits.isEmpty()) {
@@ -541,7 +508,7 @@ final class WebhookSender {
   }
 
   private synchronized void release(Taken taken) {
-    heldBytes -= taken.message().body().length;
+    window.onReleased(taken.message().body().length);
     taken.released().complete(null);
   }
 
@@ -611,7 +578,7 @@ final class WebhookSender {
     boolean isDown;
     synchronized (this) {
       isSlow = exchange.duration().compareTo(SLOW_REQUEST) >= 0;
-      requestNanos = Math.ceilDiv(7 * requestNanos + exchange.duration().toNanos(), 8);
+      window.onResponse(exchange.duration());
       if (outcome != DeliveryOutcome.UNAVAILABLE) {
         lastResponse = attempt;
       }

@@ -188,6 +188,7 @@ public final class MetadataStateMachine implements ReplicatedState {
 
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics(), now);
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
+      case MetadataCommand.CreateQueues create -> createQueues(view, create.queues());
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
       case MetadataCommand.ReplaceSchedule replace -> replaceSchedule(view, replace);
       case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
@@ -418,6 +419,21 @@ public final class MetadataStateMachine implements ReplicatedState {
     return new Transition(
         matches ? view.withQueue(command.name(), command.replacement()) : view,
         new MetadataResult.QueueReplaced(matches));
+  }
+
+  private static Transition createQueues(ClusterView view, List<Queue> queues) {
+    var replaced = new MetadataResult.QueueReplaced(true);
+    ClusterView updated = view;
+    for (Queue queue : queues) {
+      var create =
+          new MetadataCommand.ReplaceQueue(queue.name(), Optional.empty(), Optional.of(queue));
+      Transition transition = replaceQueue(updated, create);
+      if (!transition.result().equals(replaced)) {
+        return new Transition(view, transition.result());
+      }
+      updated = transition.view();
+    }
+    return new Transition(updated, replaced);
   }
 
   /**

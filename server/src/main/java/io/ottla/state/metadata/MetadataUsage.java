@@ -33,6 +33,11 @@ public final class MetadataUsage {
     return report.summarize(StateKind.Scope.METADATA_GROUP, view.limits());
   }
 
+  /** Returns the usage of one kind of state in the metadata group. */
+  public static long used(StateKind kind, ClusterView view) {
+    return byHolder(kind, view).values().stream().mapToLong(Long::longValue).sum();
+  }
+
   /** Checks the change that a command has made to the view. */
   static Optional<LimitExceeded> check(
       ClusterView before, MetadataCommand command, ClusterView after) {

@@ -300,6 +300,29 @@ class ManifestsTest {
     }
   }
 
+  @Test
+  void manyWebhooksAreCreatedReadyAndAudited() {
+    String yaml =
+        IntStream.range(0, 53)
+            .mapToObj(
+                "- {name: many-%d, topics: [many], url: 'http://127.0.0.1:1', paused: true}"
+                    ::formatted)
+            .collect(
+                Collectors.joining("\n", "topics: [{name: many, partitions: 1}]\nwebhooks:\n", ""));
+    try {
+      assertThat(changes(send("", yaml))).hasSize(54);
+      API.post("/events?topic=many", "{\"value\":1}").ok(201);
+
+      JsonNode webhooks = API.get("/webhook?topic=many").ok(200).get("webhooks");
+      assertThat(webhooks).hasSize(53).allMatch(webhook -> webhook.get("ready").asInt() == 1);
+      assertThat(API.get("/audit").text()).contains("\"many-52\"");
+      assertThat(changes(send("", yaml))).isEmpty();
+    } finally {
+      IntStream.range(0, 53).forEach(i -> API.delete("/webhook/many-" + i + "?force=true"));
+      API.delete("/topic/many?force=true");
+    }
+  }
+
   private static String randomManifest(Random random) {
     return "topics: [{name: r%s, %s}]\nqueues: [{name: random, topics: [r%s], %s}]"
         .formatted(

@@ -56,6 +56,7 @@ class MetadataCodecTest {
     List<MetadataCommand> commands = new ArrayList<>(pinnedCommands());
     commands.add(
         new MetadataCommand.ReplaceIncomingWebhook("w", Optional.empty(), Optional.empty()));
+    commands.add(new MetadataCommand.CreateQueues(List.of()));
     commands.add(new MetadataCommand.ReplaceSchedule("s", Optional.empty(), Optional.empty()));
     commands.add(
         MetadataCommand.ChangeSchemas.basedOn(

@@ -80,6 +80,36 @@ class MetadataFormatsTest {
   }
 
   @Test
+  void queuesAreCreatedTogetherOrNotAtAll() throws IOException {
+    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+    var first = new MetadataCommand.CreateQueues(List.of(queueNamed("a", 1), queueNamed("b", 2)));
+    var conflicting =
+        new MetadataCommand.CreateQueues(List.of(queueNamed("c", 3), queueNamed("b", 4)));
+    long index = 0;
+
+    for (MetadataCommand command :
+        List.of(
+            new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)),
+            first,
+            first,
+            conflicting)) {
+      metadata.apply(TestEntries.of(++index, 1, 1_000, MetadataCodec.encode(command)));
+    }
+
+    assertThat(metadata.view().queues()).containsExactlyElementsOf(first.queues());
+  }
+
+  private static Queue queueNamed(String name, long id) {
+    return new Queue(
+        new UUID(0, id),
+        name,
+        List.of(),
+        QueueSettings.defaults(7),
+        Optional.empty(),
+        Owner.ANONYMOUS);
+  }
+
+  @Test
   void topicSettingsMatchGoldenFile() throws IOException {
     TopicConfig config =
         CONFIG

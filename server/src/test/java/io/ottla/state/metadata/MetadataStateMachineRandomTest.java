@@ -178,6 +178,7 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.PutErasures _,
             MetadataCommand.MarkRecovery _,
             MetadataCommand.ReplaceQueue _,
+            MetadataCommand.CreateQueues _,
             MetadataCommand.ReplaceIncomingWebhook _,
             MetadataCommand.ReplaceSchedule _,
             MetadataCommand.SetBackupWriters _,

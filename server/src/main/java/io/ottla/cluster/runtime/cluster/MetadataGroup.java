@@ -180,6 +180,7 @@ final class MetadataGroup {
           MetadataCommand.SplitCells _,
           MetadataCommand.ReplaceIncomingWebhook _,
           MetadataCommand.ReplaceSchedule _,
+          MetadataCommand.CreateQueues _,
           MetadataCommand.ReplaceQueue _ ->
           true;
       // The retry of a successful deletion would be reported as a deletion of nothing.

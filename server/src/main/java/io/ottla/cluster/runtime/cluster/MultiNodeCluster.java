@@ -312,6 +312,7 @@ public final class MultiNodeCluster implements ClusterMode {
     if (command instanceof MetadataCommand.AlterTopic
         || command instanceof MetadataCommand.DeleteTopic
         || command instanceof MetadataCommand.ReplaceQueue
+        || command instanceof MetadataCommand.CreateQueues
         || command instanceof MetadataCommand.ChangeSchemas
         || command instanceof MetadataCommand.ReplaceSchedule
         || command instanceof MetadataCommand.ReplaceIncomingWebhook) {

@@ -37,6 +37,12 @@ public final class StateBudget {
   private static final int SEGMENTS_PERCENT = 10;
   private static final int PARTITIONS_PER_QUEUE = 3;
 
+  /** Queues borrow in steps, so that the limits rarely change. */
+  private static final int LOAN_STEPS = 4;
+
+  /** The sum of the percentages of the kinds from which queues borrow. */
+  private static final int LENDING_PERCENT = 81;
+
   private final MemoryBudget budget;
   private final Set<Cluster> clusters = ConcurrentHashMap.newKeySet();
 
@@ -74,6 +80,14 @@ public final class StateBudget {
 
   /** Returns the limits that this process would have memory for under the given load. */
   StateLimits limitsFor(int dataGroupCount, Load load) {
+    return limitsFor(dataGroupCount, load, queuePartitionReplicas());
+  }
+
+  /**
+   * Returns the limits while queues consume this many local partition replicas. If they borrow for
+   * that, a kind that is above its lowered limit keeps its state, and stops growing.
+   */
+  StateLimits limitsFor(int dataGroupCount, Load load, long queuePartitionReplicas) {
     int clusterCount = Math.max(1, load.clusters());
     int replicas = Math.max(1, load.replicas());
     int groups = Math.max(1, load.dataGroups());
@@ -84,7 +98,10 @@ public final class StateBudget {
     long otherBytes = Math.max(stateBytes - groups * outboxBytes, stateBytes / 2);
     long segmentBytes = otherBytes / replicas / 100 * SEGMENTS_PERCENT;
     long percentBytes = (otherBytes / replicas - segmentBytes) / (100 - OUTBOX_PERCENT);
-    long queuePartitions = (long) budget.queuePartitionReplicas() * dataGroupCount / replicas;
+    long loan = budget.queueLoanReplicas(load.dataGroups());
+    long queuePartitions = (budget.queuePartitionReplicas() + loan) * dataGroupCount / replicas;
+    long lenderBytes =
+        percentBytes - borrowedBytes(queuePartitionReplicas, loan) / replicas / LENDING_PERCENT;
     Map<StateKind, Long> limits = new EnumMap<>(StateKind.class);
     for (StateKind kind : StateKind.values()) {
       long limit =
@@ -101,24 +118,44 @@ public final class StateBudget {
             case ERASURES -> budget.erasureBytes() / clusterCount;
             case SEGMENTS -> segmentBytes;
             // With the outbox, the percentages of the rest add up to 100.
-            case HTTP_PRODUCER_STATE -> 13 * percentBytes;
-            case KAFKA_PRODUCER_STATE -> 8 * percentBytes;
-            case EVENT_IDS -> 12 * percentBytes;
-            case CONSUMER_GROUPS -> 12 * percentBytes;
+            case HTTP_PRODUCER_STATE -> 13 * lenderBytes;
+            case KAFKA_PRODUCER_STATE -> 8 * lenderBytes;
+            case EVENT_IDS -> 12 * lenderBytes;
+            case CONSUMER_GROUPS -> 12 * lenderBytes;
             case QUEUE_STATE -> 8 * percentBytes;
-            case SCHEDULED_EVENTS -> 19 * percentBytes;
-            case TRANSACTIONAL_IDS -> 5 * percentBytes;
-            case TRANSACTION_FENCES -> percentBytes;
-            case OPEN_TRANSACTIONS -> 2 * percentBytes;
-            case PENDING_OFFSETS -> 3 * percentBytes;
+            case SCHEDULED_EVENTS -> 19 * lenderBytes;
+            case TRANSACTIONAL_IDS -> 5 * lenderBytes;
+            case TRANSACTION_FENCES -> lenderBytes;
+            case OPEN_TRANSACTIONS -> 2 * lenderBytes;
+            case PENDING_OFFSETS -> 3 * lenderBytes;
             case TRANSACTION_OUTBOX -> outboxBytes;
-            case IDEMPOTENCY_KEYS -> 6 * percentBytes;
+            case IDEMPOTENCY_KEYS -> 6 * lenderBytes;
             case WEBHOOK_ATTEMPTS -> 4 * percentBytes;
           };
       limits.put(
           kind, kind.unit() == StateKind.Unit.BYTES ? Math.min(limit, MAX_KIND_BYTES) : limit);
     }
     return new StateLimits(limits);
+  }
+
+  private long borrowedBytes(long queuePartitionReplicas, long loan) {
+    long step = Math.max(1, Math.ceilDiv(loan, LOAN_STEPS));
+    long excess = Math.max(0, queuePartitionReplicas - budget.queuePartitionReplicas());
+    return Math.min(Math.ceilDiv(excess, step) * step, loan)
+        * MemoryBudget.QUEUE_PARTITION_REPLICA_BYTES;
+  }
+
+  private long queuePartitionReplicas() {
+    long replicas = 0;
+    for (Cluster cluster : clusters) {
+      long partitions =
+          Math.max(
+              MetadataUsage.used(StateKind.QUEUE_PARTITIONS, cluster.view()),
+              MetadataUsage.used(StateKind.QUEUES, cluster.view()) * PARTITIONS_PER_QUEUE);
+      long local = (long) cluster.localDataGroupCount() * cluster.mode().localReplicasPerGroup();
+      replicas += partitions * local / Math.max(1, cluster.dataGroups().size());
+    }
+    return replicas;
   }
 
   /**

@@ -55,6 +55,9 @@ public final class Manifests {
           ErrorCode.INCOMING_WEBHOOK_EXISTS,
           ErrorCode.SCHEDULE_EXISTS);
 
+  /** Keeps a write with the largest definitions below the size of a journal entry. */
+  private static final int QUEUES_PER_WRITE = 50;
+
   private final Deployment deployment;
   private final Topics topics;
   private final Queues queues;
@@ -116,7 +119,7 @@ public final class Manifests {
           planForExistingCluster(
               cluster, manifest, consent instanceof Consent.Confirmed ? Consent.FORCE : consent);
       requireConsent(cluster, steps, consent);
-      List<ResourceChange> made = run(steps);
+      List<ResourceChange> made = run(cluster, steps);
       changes.addAll(made);
       if (made.size() == steps.size()) {
         return changes;
@@ -214,22 +217,48 @@ public final class Manifests {
    * Runs the steps, and returns their changes. Skips those that fail with one of {@link
    * #CONFLICTS}.
    */
-  private static List<ResourceChange> run(List<Step> steps) {
+  private List<ResourceChange> run(Optional<String> cluster, List<Step> steps) {
     List<ResourceChange> changes = new ArrayList<>();
-    for (Step step : steps) {
+    int next = 0;
+    while (next < steps.size()) {
+      List<Queue> newQueues =
+          steps.subList(next, steps.size()).stream()
+              .limit(QUEUES_PER_WRITE)
+              .takeWhile(step -> step.newQueue().isPresent())
+              .flatMap(step -> step.newQueue().stream())
+              .toList();
+      List<Step> batch = steps.subList(next, next + Math.max(1, newQueues.size()));
+      next += batch.size();
+      Step running = batch.getFirst();
       try {
-        step.action().run();
-        changes.add(step.change());
-      } catch (ServiceException e) {
-        if (!CONFLICTS.contains(e.code())) {
-          String progress =
-              "stopped after %s of %s changes (apply the manifest again to finish)"
-                  .formatted(changes.size(), steps.size());
-          throw step.location().locate(e.error().withContext(progress)).exception();
+        boolean isDone =
+            batch.size() > 1 && queues.tryCreateAll(deployment.cluster(cluster), newQueues);
+        for (Step step : batch) {
+          running = step;
+          if (isDone || tryRun(step)) {
+            changes.add(step.change());
+          }
         }
+      } catch (ServiceException e) {
+        String progress =
+            "stopped after %s of %s changes (apply the manifest again to finish)"
+                .formatted(changes.size(), steps.size());
+        throw running.location().locate(e.error().withContext(progress)).exception();
       }
     }
     return changes;
+  }
+
+  private static boolean tryRun(Step step) {
+    try {
+      step.action().run();
+      return true;
+    } catch (ServiceException e) {
+      if (CONFLICTS.contains(e.code())) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   /** The fields of each resource of a cluster. All but the schemas are sorted by name. */

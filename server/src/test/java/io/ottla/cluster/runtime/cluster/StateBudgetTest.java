@@ -66,6 +66,34 @@ class StateBudgetTest {
   }
 
   @Test
+  void defaultHeapFitsFourThousandFilteredQueuesOnThreePartitions() {
+    StateLimits limits = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER);
+
+    assertThat(limits.check(StateKind.QUEUES, "owner", 0, 0, 2 * 4000)).isEmpty();
+    assertThat(limits.check(StateKind.QUEUE_PARTITIONS, "owner", 0, 0, 2 * 12_000)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0", "1", "30000", "69000"})
+  void otherKindsLendWhatQueuesUseBeyondTheirOwnMemory(long excessReplicas) {
+    var budget = new StateBudget(DEFAULT);
+    StateLimits before = budget.limitsFor(3, ONE_CLUSTER);
+
+    StateLimits after =
+        budget.limitsFor(3, ONE_CLUSTER, DEFAULT.queuePartitionReplicas() + excessReplicas);
+
+    long lentBytes =
+        9
+            * StateKind.inScope(StateKind.Scope.DATA_GROUP).stream()
+                .mapToLong(kind -> before.of(kind) - after.of(kind))
+                .sum();
+    long borrowedBytes = excessReplicas * MemoryBudget.QUEUE_PARTITION_REPLICA_BYTES;
+    assertThat(lentBytes)
+        .isBetween(borrowedBytes, excessReplicas == 0 ? 0 : borrowedBytes + (12 << 20));
+    assertThat(after.of(StateKind.QUEUE_STATE)).isEqualTo(before.of(StateKind.QUEUE_STATE));
+  }
+
+  @Test
   void documentedHeapFitsTenThousandFilteredQueuesOnThreePartitions() {
     // The serial collector does not report one survivor space as part of a heap of 1 GiB.
     StateLimits limits = new StateBudget(MemoryBudget.ofHeap(989L << 20)).limitsFor(3, ONE_CLUSTER);
