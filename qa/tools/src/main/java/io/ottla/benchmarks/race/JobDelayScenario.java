@@ -52,7 +52,7 @@ record JobDelayScenario(Receiver receiver, int count, Sender sender) implements 
         receiver.start(ottla, name, count, workers);
       } else if (harness.system() instanceof JobQueues queues) {
         queues.createQueue(name);
-        queues.startWorkers(name, count, workers);
+        queues.startWorkers(name, count, 1, workers);
       } else {
         harness.system().ensureTopic(name, SystemUnderTest.BROKERS);
         Receiver.startConsumers(harness.system(), name, count, workers);

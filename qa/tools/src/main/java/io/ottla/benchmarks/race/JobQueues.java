@@ -12,9 +12,11 @@ interface JobQueues {
   void createQueue(String name) throws IOException, InterruptedException;
 
   /**
-   * Adds workers that each hold one job at a time, and acknowledge it when the handler returns.
+   * Adds workers that each run one job at a time, and acknowledge it once the handler has returned.
    * They are spread over the nodes that can serve them.
+   *
+   * @param prefetch the number of jobs that each may hold
    */
-  void startWorkers(String queue, int count, Workers workers)
+  void startWorkers(String queue, int count, int prefetch, Workers workers)
       throws IOException, InterruptedException;
 }

@@ -7,26 +7,29 @@ import java.util.Map;
 import java.util.concurrent.Semaphore;
 
 /**
- * Measures how fast workers that each hold one job drain a backlog. Nothing is published during a
- * round, and the handlers do no work.
+ * Measures how fast workers drain a backlog. Nothing is published during a round, and the handlers
+ * do no work.
  */
 record JobScenario(int workerCount, Kind kind) implements ComparisonScenario {
   /** The part at the end of the first minute that is measured. */
   private static final int FIRST_MINUTE_FRACTION = 6;
 
+  /** In the range of 100 to 300 that RabbitMQ's manual recommends for throughput. */
+  private static final int PREFETCH = 250;
+
   /** The variants of the scenario. */
   enum Kind {
-    /** Independent workers on a warm system. */
+    /** Independent workers that each hold one job, on a warm system. */
     WARM,
     /** The same, measured at the end of their first minute on a new system. */
     FIRST_MINUTE,
-    /** The handlers of Ottla's Java library, which share requests. */
-    LIBRARY
+    /** Like {@link #WARM}, but each worker may hold many jobs, which is every system's best. */
+    PREFETCH
   }
 
   @Override
   public boolean appliesTo(Entrant entrant) {
-    return kind == Kind.LIBRARY ? entrant.isOttla() : !entrant.isKafka();
+    return !entrant.isKafka();
   }
 
   @Override
@@ -34,15 +37,11 @@ record JobScenario(int workerCount, Kind kind) implements ComparisonScenario {
     String queue = "jobs-" + workerCount + "-" + kind;
     JobQueues queues = (JobQueues) harness.system();
     queues.createQueue(queue);
-    Backlog backlog = new Backlog(harness, queue, workerCount);
+    int prefetch = kind == Kind.PREFETCH ? PREFETCH : 1;
+    Backlog backlog = new Backlog(harness, queue, workerCount * prefetch);
     try (Workers workers = new Workers(_ -> backlog.finishJob());
         backlog) {
-      if (kind == Kind.LIBRARY) {
-        ((OttlaNodes) queues)
-            .startLibraryWorkers(queue, workerCount, harness.system().nodes(), workers);
-      } else {
-        queues.startWorkers(queue, workerCount, workers);
-      }
+      queues.startWorkers(queue, workerCount, prefetch, workers);
       if (kind == Kind.FIRST_MINUTE) {
         runFirstMinute(harness, backlog, workers);
       } else {
@@ -75,14 +74,14 @@ record JobScenario(int workerCount, Kind kind) implements ComparisonScenario {
     private final ComparisonHarness harness;
     private final String queue;
     private final Semaphore permits = new Semaphore(0);
-    private final int workerCount;
+    private final int heldJobs;
     private double jobsPerSecond = FIRST_JOBS_PER_SECOND;
     private long unfinishedJobs;
 
-    Backlog(ComparisonHarness harness, String queue, int workerCount) {
+    Backlog(ComparisonHarness harness, String queue, int heldJobs) {
       this.harness = harness;
       this.queue = queue;
-      this.workerCount = workerCount;
+      this.heldJobs = heldJobs;
     }
 
     /** Blocks a handler, which is the only caller on another thread. */
@@ -94,8 +93,8 @@ record JobScenario(int workerCount, Kind kind) implements ComparisonScenario {
     Map<Metric, Double> measure(Duration duration, Workers workers)
         throws IOException, InterruptedException {
       while (true) {
-        int jobs = workerCount + (int) (HEADROOM * jobsPerSecond * duration.toMillis() / 1e3);
-        fillTo(jobs + 2L * workerCount);
+        int jobs = heldJobs + (int) (HEADROOM * jobsPerSecond * duration.toMillis() / 1e3);
+        fillTo(jobs + 2L * heldJobs);
         ResourceUsage before = harness.system().usage();
         long startNanos = System.nanoTime();
         permits.release(jobs);

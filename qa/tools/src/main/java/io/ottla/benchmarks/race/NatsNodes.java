@@ -155,7 +155,7 @@ final class NatsNodes extends SystemUnderTest implements JobQueues {
   }
 
   @Override
-  public void startWorkers(String queue, int count, Workers workers)
+  public void startWorkers(String queue, int count, int prefetch, Workers workers)
       throws IOException, InterruptedException {
     List<JetStream> streams = new ArrayList<>();
     for (int node : nodes()) {
@@ -170,9 +170,14 @@ final class NatsNodes extends SystemUnderTest implements JobQueues {
         throw new IOException(e);
       }
       workers.repeat(() -> {
-        for (Message job : subscription.fetch(1, POLL_TIMEOUT)) {
+        List<Message> jobs = subscription.fetch(prefetch, POLL_TIMEOUT);
+        for (Message job : jobs) {
           workers.handle(new String(job.getData(), StandardCharsets.UTF_8));
-          job.ackSync(Await.TIMEOUT);
+          if (job.equals(jobs.getLast())) {
+            job.ackSync(Await.TIMEOUT);
+          } else {
+            job.ack();
+          }
         }
       });
     }

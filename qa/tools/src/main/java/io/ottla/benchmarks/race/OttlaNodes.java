@@ -82,9 +82,17 @@ final class OttlaNodes extends SystemUnderTest implements JobQueues {
     }
   }
 
-  /** Each worker has a connection of its own, and sends one request per job. */
+  /**
+   * Without a prefetch, each worker has a connection of its own, and sends one request per job.
+   * With one, they are the handlers of the Java library, which chooses how many jobs to hold.
+   */
   @Override
-  public void startWorkers(String queue, int count, Workers workers) throws IOException {
+  public void startWorkers(String queue, int count, int prefetch, Workers workers)
+      throws IOException {
+    if (prefetch > 1) {
+      startLibraryWorkers(queue, count, nodes(), workers);
+      return;
+    }
     for (int i = 0; i < count; i++) {
       PlainClient client = workers.own(new PlainClient(httpAddress(i % nodes().size() + 1)));
       workers.repeat(new HttpWorker(client, queue, workers)::next);
@@ -96,7 +104,7 @@ final class OttlaNodes extends SystemUnderTest implements JobQueues {
     return new InetSocketAddress(url.getHost(), url.getPort());
   }
 
-  /** Like {@link #startWorkers}, with few {@link OttlaWorker}s that run many handlers each. */
+  /** Starts few {@link OttlaWorker}s that run many handlers each. */
   void startLibraryWorkers(String queue, int count, List<Integer> nodes, Workers workers) {
     int instances = Math.max(nodes.size(), Math.ceilDiv(count, MAX_HANDLERS_PER_WORKER));
     for (int i = 0; i < instances; i++) {

@@ -67,6 +67,10 @@ final class PerformancePage {
       List.of(
           new Section(Scenarios.JOBS, "Jobs, 16 workers", List.of(RATE, CPU_PER_RECORD, MEMORY)),
           new Section(Scenarios.FIRST_MINUTE_JOBS, "The same, after one minute", List.of(RATE)),
+          new Section(
+              Scenarios.PREFETCHED_JOBS,
+              "Jobs, 16 workers with prefetch",
+              List.of(RATE, CPU_PER_RECORD)),
           new Section(Scenarios.MANY_WORKERS, "Jobs, 256 workers", List.of(RATE, CPU_PER_RECORD)),
           new Section(
               Scenarios.FULL_SPEED, "Publishing at full speed", List.of(RATE, CPU_PER_RECORD)),

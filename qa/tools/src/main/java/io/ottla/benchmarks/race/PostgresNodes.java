@@ -14,12 +14,11 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.postgresql.PGConnection;
 
 /**
@@ -195,12 +194,13 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
 
   /** A notification wakes one idle worker, and the others poll once a second. */
   @Override
-  public void startWorkers(String queue, int count, Workers workers) throws IOException {
+  public void startWorkers(String queue, int count, int prefetch, Workers workers)
+      throws IOException {
     BlockingQueue<PreparedStatement> pool = new LinkedBlockingQueue<>();
     Semaphore notifications = new Semaphore(0);
     try {
       while (pool.size() < Math.min(count, MAX_WORKER_CONNECTIONS)) {
-        pool.add(workers.own(connect()).prepareStatement(ackAndTake(queue)));
+        pool.add(workers.own(connect()).prepareStatement(ackAndTake(queue, prefetch)));
       }
       Connection listener = workers.own(connect());
       try (Statement listen = listener.createStatement()) {
@@ -212,30 +212,30 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
       throw new IOException(e);
     }
     for (int i = 0; i < count; i++) {
-      AtomicLong heldId = new AtomicLong();
+      var held = new AtomicReference<List<Job>>(List.of());
       workers.repeat(() -> {
-        Optional<Job> job = ackAndTake(pool, heldId.get());
-        heldId.set(job.map(Job::id).orElse(0L));
-        if (job.isPresent()) {
-          workers.handle(job.get().body());
-        } else {
+        held.set(ackAndTake(pool, held.get()));
+        held.get().forEach(job -> workers.handle(job.body()));
+        if (held.get().isEmpty()) {
           var _ = notifications.tryAcquire(1, TimeUnit.SECONDS);
         }
       });
     }
   }
 
-  private static Optional<Job> ackAndTake(BlockingQueue<PreparedStatement> pool, long finishedId)
+  private static List<Job> ackAndTake(BlockingQueue<PreparedStatement> pool, List<Job> finished)
       throws SQLException, InterruptedException {
     PreparedStatement statement = pool.take();
     try {
-      statement.setLong(1, finishedId);
+      statement.setObject(1, finished.stream().mapToLong(Job::id).toArray());
       statement.execute();
       statement.getMoreResults();
       try (ResultSet row = statement.getResultSet()) {
-        return row.next()
-            ? Optional.of(new Job(row.getLong(1), row.getString(2)))
-            : Optional.empty();
+        List<Job> jobs = new ArrayList<>();
+        while (row.next()) {
+          jobs.add(new Job(row.getLong(1), row.getString(2)));
+        }
+        return jobs;
       }
     } finally {
       pool.add(statement);
@@ -243,14 +243,14 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
   }
 
   /** Returns two statements, which the driver sends at once, as one transaction. */
-  private static String ackAndTake(String queue) {
+  private static String ackAndTake(String queue, int maxJobs) {
     return """
-    delete from "%1$s" where id = ?;
-    update "%1$s" set leased_until = now() + interval '%2$d s' where id = (
+    delete from "%1$s" where id = any(?);
+    update "%1$s" set leased_until = now() + interval '%2$d s' where id = any(array(
       select id from "%1$s" where leased_until is null or leased_until < now()
-      order by id limit 1 for update skip locked)
+      order by id limit %3$d for update skip locked))
     returning id, body
     """
-        .formatted(queue, LEASE.toSeconds());
+        .formatted(queue, LEASE.toSeconds(), maxJobs);
   }
 }

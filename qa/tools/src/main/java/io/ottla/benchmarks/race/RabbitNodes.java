@@ -152,14 +152,15 @@ final class RabbitNodes extends SystemUnderTest implements JobQueues {
   }
 
   @Override
-  public void startWorkers(String queue, int count, Workers workers) throws IOException {
+  public void startWorkers(String queue, int count, int prefetch, Workers workers)
+      throws IOException {
     List<Connection> connections = new ArrayList<>();
     for (int node : nodes()) {
       connections.add(workers.own(connect(node)));
     }
     for (int i = 0; i < count; i++) {
       Channel channel = connections.get(i % BROKERS).createChannel();
-      channel.basicQos(1);
+      channel.basicQos(prefetch);
       channel.basicConsume(
           queue,
           false,

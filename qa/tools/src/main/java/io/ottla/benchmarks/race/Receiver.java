@@ -58,7 +58,7 @@ enum Receiver {
       case PUBLISHER -> {}
       case WORKER -> {
         system.createQueue(name);
-        system.startWorkers(name, count, workers);
+        system.startWorkers(name, count, 1, workers);
       }
       case LIBRARY, LIBRARY_ON_ONE_NODE, LIBRARY_WITH_FILTER, LIBRARY_BY_KEY -> {
         system.create("/queue", name, queueSettings());

@@ -23,6 +23,7 @@ final class Scenarios implements Iterable<String> {
   static final String DELAYED_MEDIUM_RATE = "delay-rate-2000";
   static final String HTTP = "http";
   static final String JOBS = "jobs-16";
+  static final String PREFETCHED_JOBS = "jobs-16-prefetch";
   static final String MANY_WORKERS = "jobs-256";
   static final String JOB_DELAY = "job-delay";
   static final String JOB_DELAY_256 = "job-delay-256";
@@ -93,6 +94,7 @@ final class Scenarios implements Iterable<String> {
             FIRST_WRITE,
             FIRST_MINUTE_JOBS,
             JOBS,
+            PREFETCHED_JOBS,
             MANY_WORKERS,
             JOB_DELAY,
             FULL_SPEED,
@@ -111,13 +113,12 @@ final class Scenarios implements Iterable<String> {
   private void addJobScenarios() {
     scenarios.put(FIRST_MINUTE_JOBS, new JobScenario(16, Kind.FIRST_MINUTE));
     scenarios.put(JOBS, new JobScenario(16, Kind.WARM));
+    scenarios.put(PREFETCHED_JOBS, new JobScenario(16, Kind.PREFETCH));
     scenarios.put(MANY_WORKERS, new JobScenario(256, Kind.WARM));
     scenarios.put(JOB_DELAY, new JobDelayScenario(Receiver.WORKER, 16, Sender.LIBRARY));
     scenarios.put(JOB_DELAY_256, new JobDelayScenario(Receiver.LIBRARY, 256, Sender.LIBRARY));
     scenarios.put(JOB_DELAY_2000, new JobDelayScenario(Receiver.LIBRARY, 2_000, Sender.LIBRARY));
-    sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, MANY_WORKERS, JOB_DELAY));
-    scenarios.put("ottla-worker-16", new JobScenario(16, Kind.LIBRARY));
-    scenarios.put("ottla-worker-256", new JobScenario(256, Kind.LIBRARY));
+    sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, PREFETCHED_JOBS, MANY_WORKERS, JOB_DELAY));
   }
 
   /** Adds the scenarios that show what each kind of waiting client costs Ottla. */
