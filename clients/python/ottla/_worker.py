@@ -21,6 +21,8 @@ from ._transport import Call
 
 # How soon a loop notices that a renewal has shortened the time limit.
 _DEADLINE_CHECK_SECONDS = 1
+# A handler that ends within this time needs no task for renewals.
+_QUICK_HANDLER_SECONDS = 0.02
 _MAX_HOLD_MS = 86_400_000
 
 
@@ -173,6 +175,9 @@ class _WorkerLoop:
         """Renews the lease until the handler ends, or exceeds its time limit."""
         lease = attempt.lease
         self._worker.start(attempt)
+        await asyncio.wait([attempt.outcome], timeout=_QUICK_HANDLER_SECONDS)
+        if attempt.outcome.done():
+            return
         renewals = asyncio.create_task(lease.keep_renewing())
         try:
             while not attempt.outcome.done() and (remaining := lease.deadline - time.monotonic()) > 0:

@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import json
 import os
 import re
 import time
@@ -47,8 +48,7 @@ def serve_customers(bed: Testbed, step: str, customers: int, is_filtered: bool) 
 
         def create() -> None:
             for n in range(customers):
-                selection = {"filter": f"key == 'c{n}'"} if is_filtered else {}
-                cleanup.enter_context(bed.temporary("webhook", topics=[topic], **endpoint(bed, "fast"), **selection))
+                cleanup.enter_context(bed.temporary("webhook", topics=[topic], **endpoint(bed, "fast"), **selection(n, is_filtered)))
 
         def publish_and_wait() -> None:
             target = requests_served(bed) + deliveries
@@ -61,6 +61,21 @@ def serve_customers(bed: Testbed, step: str, customers: int, is_filtered: bool) 
 
         created = bed.meter().whole(create, customers)
         return created if step == "create" else bed.meter().whole(publish_and_wait, deliveries)
+
+
+def apply_manifest(bed: Testbed, customers: int, is_filtered: bool) -> Result:
+    with bed.temporary("topic", partitions=3) as topic:
+        webhooks = [
+            {"name": bed.new_name(), "topics": [topic], **endpoint(bed, "fast"), **selection(n, is_filtered)} for n in range(customers)
+        ]
+        result = bed.meter().whole(lambda: bed.api("POST", "/manifest", {"yaml": json.dumps({"webhooks": webhooks})}), customers)
+        for webhook in webhooks:
+            bed.api("DELETE", f"/webhook/{webhook['name']}?force=true")
+        return result
+
+
+def selection(customer: int, is_filtered: bool) -> dict[str, object]:
+    return {"filter": f"key == 'c{customer}'"} if is_filtered else {}
 
 
 def create_topics(bed: Testbed, count: int) -> Result:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Concatenate, ParamSpec
 
 import inputs
-from job_loads import create_topics, deliver, post_with_wrk, serve_customers, work, work_in_peer
+from job_loads import apply_manifest, create_topics, deliver, post_with_wrk, serve_customers, work, work_in_peer
 from log_loads import (
     delay,
     export_file,
@@ -139,6 +139,7 @@ def add_others() -> None:
     for kind, customers in ("filtered", inputs.CUSTOMERS), ("unfiltered", 1000):
         creation, delivery = (load(serve_customers, step, customers, kind == "filtered") for step in ("create", "deliver"))
         ROWS[f"webhooks/create/{customers}-{kind}"] = Row(creation, {"topics": load(create_topics, 50)})
+        ROWS[f"webhooks/manifest/{customers}-{kind}"] = Row(load(apply_manifest, customers, kind == "filtered"), {})
         ROWS[f"webhooks/deliver/{customers}-{kind}"] = Row(delivery, {"wrk-128": load(post_with_wrk, "fast", "225", 128)})
     listings = {"kcat": load(run_command, "kcat -L -b {kafka}"), "curl": load(run_command, "curl -sf {url}/topic")}
     ROWS["command/list/single"] = Row(load(run_command, "{cli} topic list"), listings)

@@ -16,13 +16,15 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Takes jobs from a queue, releases the poison events and accepts the others. Sometimes it ignores
- * a batch, finishes it after its lease has expired, or processes it twice.
+ * Takes jobs from a queue, releases the poison events and accepts the others. Sometimes it gives a
+ * part of a batch back, ignores a batch, finishes it after its lease has expired, or processes it
+ * twice.
  */
 final class QueueWorker implements Client {
   static final Duration LEASE = Duration.ofSeconds(3);
 
   private static final int BATCHES_PER_FAILURE = 30;
+  private static final int BATCHES_PER_RETURN = 5;
 
   private final ClientContext context;
   private final Subscriber queue;
@@ -41,7 +43,7 @@ final class QueueWorker implements Client {
   public void step() throws IOException, InterruptedException {
     long tick = context.ledger.tick();
     JsonNode response = take();
-    List<Observation> batch = Observation.allOf(response);
+    List<Observation> batch = giveBackSome(response);
     context.ledger.recordDelivery(queue, batch, tick, System.currentTimeMillis());
     if (batch.isEmpty()) {
       return;
@@ -73,6 +75,25 @@ final class QueueWorker implements Client {
     if (!poisonLeases.isEmpty()) {
       context.http.post(path + "/ack", acknowledgement("release", poisonLeases)).expect(200);
     }
+  }
+
+  /** Returns the jobs to start. Sometimes it gives the last ones back, as if it had taken ahead. */
+  private List<Observation> giveBackSome(JsonNode response)
+      throws IOException, InterruptedException {
+    List<Observation> batch = Observation.allOf(response);
+    if (batch.size() < 2 || !context.chance(BATCHES_PER_RETURN)) {
+      return batch;
+    }
+    int started = batch.size() / 2;
+    List<String> unstarted =
+        response
+            .required("events")
+            .valueStream()
+            .skip(started)
+            .map(event -> event.required("lease").asString())
+            .toList();
+    context.http.post(path + "/ack", acknowledgement("postpone", unstarted)).expect(200);
+    return batch.subList(0, started);
   }
 
   private JsonNode take() throws IOException, InterruptedException {
