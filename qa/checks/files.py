@@ -93,7 +93,7 @@ def expect_rejected(file: Path, content: bytes) -> None:
 
 
 def check_cut_short(extension: str) -> None:
-    """Stops the CLI, and deletes a topic, during an export that exceeds all buffers. It has few rows, because DuckDB is lenient with those."""
+    """Stops the CLI, and deletes a topic, during an export that exceeds all buffers. DuckDB is lenient with its few rows."""
     Path("cut.json").write_text(json.dumps(["x" * 10_000] * 5_000))
     topic = import_file(Path("cut.json"), "http", "")
     if extension == "csv":

@@ -163,9 +163,10 @@ class MetadataStateMachineRandomTest {
         initialized = true;
         return new MetadataResult.Initialized(identity);
       }
-      if (!initialized) {
-        return new MetadataResult.NotInitialized();
-      }
+      return initialized ? applyToInitialized(command, nowMs) : new MetadataResult.NotInitialized();
+    }
+
+    private MetadataResult applyToInitialized(MetadataCommand command, long nowMs) {
       return switch (command) {
         case MetadataCommand.InitializeCluster _,
             MetadataCommand.SplitCells _,
