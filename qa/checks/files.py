@@ -122,7 +122,7 @@ def check_guide() -> None:
             exec(code, names)  # noqa: S102 - the guide's own example
         elif language == "sql":
             totals = query(code)
-    expect(["Bern", "Graz"], list(names["sales"]["key"]), "the guide's data frame")
+    expect(["Bern", "Graz"], list(names["receipts"]["key"]), "the guide's data frame")
     expect([("Graz", 7)], [(row["shop"], float(str(row["total"]))) for row in totals], "the guide's query")
 
 
