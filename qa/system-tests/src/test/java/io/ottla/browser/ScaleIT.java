@@ -62,7 +62,7 @@ class ScaleIT {
     measureView("groups", console.link("g-0000"));
     measureView("topic/c1/wide/partitions", console.rows("Partitions").first());
     measureView("topic/c1/wide", console.text("No events."));
-    measureView("cluster/c1", console.text("This cluster has %,d topics.".formatted(TOPICS + 1)));
+    measureView("cluster/c1", console.text("The replicas of more than 200 topics"));
     measureView("consumers", console.link("g-0999"));
   }
 
