@@ -62,7 +62,7 @@ record RestoredBackup(
         fields.texts("replayed_queues"),
         fields.texts("missing_queues"),
         fields.count("scheduled_events"),
-        fields.has("plan") ? Plan.in(fields) : null,
+        fields.has("plan") ? Plan.in(fields.members()) : null,
         fields.json());
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.client.admin.OttlaAdmin;
 public abstract class AdminCommand extends RequestCommand {
   @Override
   protected final void execute() {
-    try (OttlaAdmin admin = new OttlaAdmin(transport())) {
+    try (OttlaAdmin admin = OttlaAdmin.using(transport())) {
       run(admin);
     }
   }

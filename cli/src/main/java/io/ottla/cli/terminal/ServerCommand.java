@@ -107,7 +107,7 @@ public abstract class ServerCommand extends ConsoleCommand {
     if (options.isConfirmed() && !options.isDryRun()) {
       return;
     }
-    Plan plan = Plan.in(transport().call(request.asDryRun(), Fields::of));
+    Plan plan = planOf(request);
     String title = PlanReview.titleOf(plan);
     if (options.isDryRun()) {
       print(
@@ -131,9 +131,11 @@ public abstract class ServerCommand extends ConsoleCommand {
 
   /** Prints the consequences of the next request, which is a dry run with a result of its own. */
   protected final void showNextPlan() {
-    transport()
-        .reviewNext(request ->
-            printConsequences(Plan.in(transport().call(request.asDryRun(), Fields::of))));
+    transport().reviewNext(request -> printConsequences(planOf(request)));
+  }
+
+  private Plan planOf(Request request) {
+    return Plan.in(transport().call(request.asDryRun(), Fields::of).members());
   }
 
   /**

@@ -11,7 +11,7 @@ final class ServerTokenAdmin implements TokenAdmin {
   private final OttlaAdmin admin;
 
   ServerTokenAdmin(Transport transport) {
-    this.admin = new OttlaAdmin(transport);
+    this.admin = OttlaAdmin.using(transport);
   }
 
   @Override

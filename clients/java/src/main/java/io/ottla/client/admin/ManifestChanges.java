@@ -65,7 +65,7 @@ public record ManifestChanges(
     return new ManifestChanges(
         fields.objects("changes", Change::of),
         fields.integer("unchanged"),
-        fields.has("plan") ? Plan.in(fields) : null,
+        fields.has("plan") ? Plan.in(fields.members()) : null,
         fields.json());
   }
 }

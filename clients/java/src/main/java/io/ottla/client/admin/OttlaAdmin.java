@@ -48,14 +48,19 @@ public final class OttlaAdmin implements AutoCloseable {
     this(new Transport(server));
   }
 
+  private OttlaAdmin(Transport transport) {
+    this.transport = transport;
+  }
+
   /**
-   * Creates a client for the CLI.
+   * {@return a client that uses the CLI's connection}
    *
-   * @param transport closed with this client
+   * @param transport of the internal type {@code Transport}, which an exported signature must not
+   *     name. It is closed with the client
    */
   @Internal
-  public OttlaAdmin(Transport transport) {
-    this.transport = transport;
+  public static OttlaAdmin using(AutoCloseable transport) {
+    return new OttlaAdmin((Transport) transport);
   }
 
   /**

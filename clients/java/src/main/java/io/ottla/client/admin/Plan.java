@@ -4,6 +4,7 @@ import io.ottla.client.Experimental;
 import io.ottla.client.Internal;
 import io.ottla.client.wire.Fields;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +37,11 @@ public record Plan(
   /**
    * {@return the plan in a response}
    *
-   * @param response an object with the field {@code plan}
+   * @param response the members of a JSON object with the field {@code plan}
    */
   @Internal
-  public static Plan in(Fields response) {
-    Fields plan = response.require("plan").object("plan");
+  public static Plan in(Map<String, Object> response) {
+    Fields plan = new Fields(response).require("plan").object("plan");
     return new Plan(
         plan.optionalText("cluster"),
         plan.text("action"),
