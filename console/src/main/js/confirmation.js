@@ -85,7 +85,7 @@ export function Confirmation({ confirmation, submitLabel, confirmLabel = submitL
   const { plan, isOutdated, isPlannedAtOnce, hasPlan, run, state } = confirmation;
   const [typed, setTyped] = useState('');
   const isConfirming = Boolean(plan) || !hasPlan;
-  const isBlocked = isDisabled || (isConfirming && Boolean(name) && typed !== name);
+  const isBlocked = isDisabled || (isConfirming && Boolean(name) && typed.trim() !== name.trim());
   const label = isConfirming ? confirmLabel : isPlannedAtOnce ? 'Check again' : submitLabel;
   return h(
     Form,

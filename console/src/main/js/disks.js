@@ -20,7 +20,7 @@ const SHARES = [
 ];
 
 /**
- * Returns the command that deletes all events of a topic, or the oldest ones. The offsets are those at the time of this call, so that
+ * Returns the command that deletes all events of a topic, or the oldest ones. The offsets of those are fixed by this call, so that
  * another attempt deletes no more than the first one.
  */
 export async function deleteEventsCommand(cluster, name) {
@@ -39,9 +39,10 @@ export async function deleteEventsCommand(cluster, name) {
     kind: 'danger',
     name,
     isPlannedAtOnce: true,
+    canForce: true,
     fields: [{ name: 'share', label: 'Which events', parse: Number, input: { options: [{ value: '', label: 'All' }, ...SHARES], hint } }],
     plan: ({ share }) => (share ? oldest.plan(share) : all.plan({})),
-    perform: ({ share }, guard) => (share ? oldest.perform(share, guard.confirm) : all.perform({}, guard)),
+    perform: ({ share }, guard) => (share ? oldest.perform(share, guard) : all.perform({}, guard)),
   };
 }
 
@@ -62,10 +63,10 @@ function oldestEvents(topic, request) {
     }
     return total;
   };
-  const perform = async (share, confirmations) => {
+  const perform = async (share, { force, confirm }) => {
     let deleted = 0;
     for (const [index, range] of rangesOf(share).entries()) {
-      await send(range, { confirm: confirmations[index] }).catch((problem) => {
+      await send(range, force ? { force } : { confirm: confirm[index] }).catch((problem) => {
         const progress = `Stopped at partition ${range.partition}, after deleting ${pluralize(deleted, 'event')}.`;
         throw new Error(`${progress} ${capitalize(problem.message)}`);
       });

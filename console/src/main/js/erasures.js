@@ -116,6 +116,7 @@ export function eraseCommand(cluster, topic, values, onStarted) {
     confirmLabel: 'Erase events',
     kind: 'danger',
     name: topic,
+    canForce: true,
     // A key that the user has not typed is fixed, so its events can be counted at once.
     fields: values.key
       ? []

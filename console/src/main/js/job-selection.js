@@ -76,7 +76,8 @@ function describeConditions(selector) {
 /** Returns the command that changes the selected jobs. The server checks the confirmation before it changes the first page. */
 function changeCommand(queue, action, selector, scope) {
   const noun = selector.state === 'dead' ? 'dead letter' : 'job';
-  const request = (fields) =>
+  // These requests take no `force`: without a confirmation, they have no bound.
+  const request = ({ force: _, ...fields }) =>
     sendJson('POST', pathOf('queue', queue.name, action.resource), { cluster: queue.cluster, ...selector, ...action.fields, ...fields });
   const finish = async (first) => {
     let { count, skipped, next_cursor: cursor } = first;
@@ -94,6 +95,7 @@ function changeCommand(queue, action, selector, scope) {
     text: [describeConditions(selector), action.effect, !action.kind && whilePaused(queue)],
     submitLabel: action.submitLabel,
     kind: action.kind,
+    canForce: true,
     ...planned(request, finish),
   };
 }

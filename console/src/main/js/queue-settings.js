@@ -163,6 +163,7 @@ export function editCommand(queue) {
     submitLabel: 'Save',
     fields: settingFields(resourceOf(queue), queue),
     confirmLabel: 'Save anyway',
+    canForce: true,
     values: { ...queue, from: '' },
     ...planned(
       (fields) => patch(queue, fields.fair === false ? { ...fields, max_per_key: null } : fields),

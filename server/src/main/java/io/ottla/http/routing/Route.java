@@ -124,11 +124,11 @@ public record Route(
   }
 
   /**
-   * Returns a copy for a list that any principal may request, and whose handler omits what it may
-   * not see.
+   * Returns a copy for a list that any role or grant allows, and whose handler omits what the
+   * principal may not see.
    */
   public Route filtered() {
-    return requires(new Permission.Authenticated());
+    return requires(new Permission.Any());
   }
 
   /** Returns a copy that requires no authentication. */
@@ -247,6 +247,9 @@ public record Route(
     /** Requires valid credentials, but no particular permission. */
     record Authenticated() implements Permission {}
 
+    /** Requires a role or a grant, whichever it is. */
+    record Any() implements Permission {}
+
     /** Requires permission for the action on at least one resource. */
     record AnyResource(Action action) implements Permission {}
 
@@ -263,6 +266,7 @@ public record Route(
       return switch (this) {
         case None _ -> "nothing";
         case Authenticated _ -> "valid credentials";
+        case Any _ -> "any role or grant";
         case AnyResource(Action action) -> describe(action);
         case AllResources(Action action) ->
             action.isGrantable() ? "the grant " + action.text() + ":*" : describe(action);
@@ -283,6 +287,7 @@ public record Route(
     default boolean isGrantedBy(Permissions permissions) {
       return switch (this) {
         case None _, Authenticated _ -> true;
+        case Any _ -> !permissions.isEmpty();
         case AnyResource(Action action) -> permissions.allows(action);
         case AllResources(Action action) -> permissions.allowsEverywhere(action);
         case AllGroups(Action action) -> permissions.allowsInAllGroups(action);

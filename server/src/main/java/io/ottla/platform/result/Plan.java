@@ -54,8 +54,9 @@ public record Plan(
 
   /**
    * Returns whether an earlier plan's confirmation allows this one. It does if it is for the same
-   * action, has shown each kind of loss, and no {@linkplain Consequence.Kind#isBounded bounded}
-   * count has grown. It is no credential, since whoever may confirm a change may also force it.
+   * action, has shown each kind of loss and any failure to count, and no {@linkplain
+   * Consequence.Kind#isBounded bounded} count has grown. It is no credential, since whoever may
+   * confirm a change may also force it.
    */
   boolean isCoveredBy(String earlier) {
     List<String> parts = Splitter.on('.').splitToList(earlier);
@@ -70,7 +71,10 @@ public record Plan(
     for (Consequence each : consequences) {
       boolean isBounded = each.kind().isBounded();
       boolean isLoss =
-          isBounded || each.needsForce() || each.kind() == Consequence.Kind.EVENTS_DELETED;
+          isBounded
+              || each.needsForce()
+              || each.kind() == Consequence.Kind.EVENTS_DELETED
+              || each.kind() == Consequence.Kind.NOT_COUNTED;
       if ((isLoss && !remaining.containsKey(keyOf(each)))
           || (isBounded && remaining.merge(keyOf(each), -each.count(), Long::sum) < 0)) {
         return false;

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntToLongFunction;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -67,7 +68,7 @@ record EventLosses(Cluster cluster, Topic topic) {
               _ -> Long.MAX_VALUE,
               "Compaction could delete any of the %s of %s that a later one with its key replaces.",
               /* guardsReaders= */ true));
-    } else if (!lossy.isEmpty()) {
+    } else if (!lossy.isEmpty() || deletesSooner(config)) {
       found.addAll(
           describeLoss(
               partition -> retainedFrom(partition, config),
@@ -83,6 +84,14 @@ record EventLosses(Cluster cluster, Topic topic) {
               "Topic " + topic.name() + " has gained partitions, so a key may be in several."));
     }
     return found;
+  }
+
+  /** A limit on the size spares the open segment, so it deletes more if segments close sooner. */
+  private boolean deletesSooner(TopicConfig config) {
+    return config.retentionEnabled()
+        && config.retentionBytes() >= 0
+        && (config.segmentMs() < topic.config().segmentMs()
+            || config.segmentBytes() < topic.config().segmentBytes());
   }
 
   private List<Consequence> ofExpansion(TopicConfig config, int partitions) {
@@ -122,9 +131,19 @@ record EventLosses(Cluster cluster, Topic topic) {
     List<SegmentSummary> segments =
         LeaderRetry.call(cluster, () -> cluster.dataGroup(topic, partition).queryLeader(query));
     long soonMs = cluster.clock().millis() + QueueConstraints.EXPIRY_MARGIN_MS;
+    LongUnaryOperator ageMs = timeMs -> soonMs - cluster.clock().ageOriginMs(timeMs);
+    SegmentSummary open = segments.getLast();
+    if (config.retentionBytes() >= 0
+        && open.sizeBytes() > 0
+        && (open.sizeBytes() >= config.segmentBytes()
+            || ageMs.applyAsLong(open.firstAppendTimeMs()) >= config.segmentMs())) {
+      // The next event closes that segment, and those after it may be enough to displace it.
+      long newBytes = Math.min(config.retentionBytes(), open.sizeBytes());
+      segments = new ArrayList<>(segments);
+      segments.add(new SegmentSummary(Long.MAX_VALUE, 0, newBytes, soonMs, -1, soonMs));
+    }
     return new Retention(config.retentionMs(), config.retentionBytes())
-        .newStartOffset(
-            segments, Long.MAX_VALUE, timeMs -> soonMs - cluster.clock().ageOriginMs(timeMs))
+        .newStartOffset(segments, Long.MAX_VALUE, ageMs)
         .orElse(0);
   }
 

@@ -1,8 +1,15 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
@@ -79,7 +86,12 @@ class PlansTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"'retention_hours':0.01", "'cleanup_policy':'compact'"})
+  @ValueSource(
+      strings = {
+        "'retention_hours':0.01",
+        "'cleanup_policy':'compact'",
+        "'retention_bytes':1,'configs':{'segment.ms':'1000'}"
+      })
   void deletingWhatAnActiveGroupHasNotReadNeedsForce(String setting) {
     String change = "{" + setting + "}";
     publish(5);
@@ -101,6 +113,41 @@ class PlansTest {
     assertThat(summary("PATCH", "/topic/$", "{'retention_hours':999}")).isEmpty();
     queue.send("DELETE", "/group/$-g?dry_run=true", "").problem(409, "group_active");
     queue.send("PATCH", "/topic/$?force=true", change).ok(200);
+  }
+
+  @Test
+  void shorterSegmentsExposeEventsToTheLimitOnSize() {
+    publish(5);
+    queue.send("PATCH", "/topic/$", "{'retention_bytes':1}").ok(200);
+
+    assertThat(summary("PATCH", "/topic/$", "{'configs':{'segment.ms':'60000'}}"))
+        .isEqualTo("events_deleted=5");
+  }
+
+  @Test
+  void confirmationDoesNotCoverWhatCanNoLongerBeCounted() {
+    var counted = new Consequence(Kind.JOBS_CHANGED, 7, true, List.of(), false, "7 jobs");
+    String confirmation =
+        new Preflight("c", "cancel").note(() -> List.of(counted)).plan().confirmation();
+
+    Preflight inOutage =
+        new Preflight("c", "cancel")
+            .note(() -> {
+              throw new ServiceException(ErrorCode.NO_LEADER, "no leader");
+            });
+
+    assertThatThrownBy(() -> inOutage.require(new Consent.Confirmed(confirmation)))
+        .hasMessageContaining("Nothing was changed");
+  }
+
+  @Test
+  void registryRefusesADryRunInsteadOfDeleting() {
+    String subject = "/registry/" + queue.get("/topic/$").get("cluster").asString() + "/subjects/$";
+    queue.send("POST", subject + "/versions", "{'schemaType':'JSON','schema':'{}'}").ok(200);
+
+    assertThat(queue.send("DELETE", subject + "?dry_run=true", "").text()).contains("no dry runs");
+
+    assertThat(queue.get(subject + "/versions")).hasSize(1);
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.ottla.content.schema.SchemaFormat;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
 import java.util.List;
@@ -85,6 +86,11 @@ public final class RegistryRoutes {
   private RequestHandler adapt(String method, Handler handler) {
     return http -> {
       var request = new RegistryRequest(http, services.schemas(http.permissions()));
+      // Unlike the hints of Confluent's clients, this must not be ignored.
+      if (!method.equals("GET") && http.query().containsKey("dry_run")) {
+        throw ServiceException.invalid(
+            "dry_run", "the registry has no dry runs, so nothing was changed");
+      }
       if (method.equals("GET") || method.equals("DELETE")) {
         request.body(); // rejects parameters in the body, which would have no effect
       }
