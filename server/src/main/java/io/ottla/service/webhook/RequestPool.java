@@ -21,12 +21,22 @@ final class RequestPool {
   private static final long MEMORY_BYTES =
       Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 15);
 
-  private final MemoryPool bodyMemory = new MemoryPool(MEMORY_BYTES);
+  private final MemoryPool bodyMemory;
   private final FairPermits permits;
   private final AtomicInteger waitingWebhooks = new AtomicInteger();
 
   RequestPool(int capacity) {
+    this(capacity, new MemoryPool(MEMORY_BYTES));
+  }
+
+  private RequestPool(int capacity, MemoryPool bodyMemory) {
     this.permits = new FairPermits(capacity);
+    this.bodyMemory = bodyMemory;
+  }
+
+  /** Returns a pool with requests of its own, which shares the memory of this one. */
+  RequestPool withOwnRequests(int capacity) {
+    return new RequestPool(capacity, bodyMemory);
   }
 
   /** Returns a share of the memory for bodies. */

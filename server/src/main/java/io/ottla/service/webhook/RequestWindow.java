@@ -17,7 +17,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class RequestWindow {
   /** The requests of one node, unless the webhook has a maximum in flight. */
-  private static final int DEFAULT_SLOTS = 10;
+  static final int DEFAULT_SLOTS = 10;
+
+  static final int MAX_SLOTS = 256;
 
   /** Bounds the bodies that a sender holds. It is multiplied for each ten of its slots. */
   private static final int MAX_HELD_BYTES = 256 * 1024;
@@ -38,7 +40,7 @@ final class RequestWindow {
     if (isBreakerOpen) {
       return 1;
     }
-    return maxInFlight == 0 ? DEFAULT_SLOTS : Math.min(maxInFlight, Lease.MAX_EVENTS);
+    return maxInFlight == 0 ? DEFAULT_SLOTS : Math.min(maxInFlight, MAX_SLOTS);
   }
 
   static int maxHeldBytes(QueueSettings settings) {
@@ -58,6 +60,11 @@ final class RequestWindow {
 
   void onResponse(Duration duration) {
     requestNanos = Math.ceilDiv(7 * requestNanos + duration.toNanos(), 8);
+  }
+
+  /** Records that events have waited in vain. Nothing is taken ahead until responses are quick. */
+  void onStalled() {
+    requestNanos = Math.max(requestNanos, 2 * MAX_SLOTS * AHEAD_NANOS);
   }
 
   /** Returns how many events to take whose requests can start at once. */

@@ -66,9 +66,6 @@ import org.slf4j.LoggerFactory;
 final class WebhookSender {
   private static final Logger LOG = LoggerFactory.getLogger(WebhookSender.class);
 
-  /** An event that has waited this long for a slot is given back, so that its lease suffices. */
-  private static final long MAX_SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
   private static final Duration PAUSE_AFTER_DOWNTIME = Duration.ofDays(5);
 
   /** After a request that took this long, the next one uses the pool for slow endpoints. */
@@ -102,6 +99,10 @@ final class WebhookSender {
   private @Nullable QueueKey lastPartition;
   private String url;
   private long takeCount;
+
+  /** Earlier takes wait for a free slot, so that a last attempt can start at once. */
+  private long nextTakeAhead;
+
   private Phase phase = Phase.CHECKING;
   private boolean isSlow;
 
@@ -124,14 +125,6 @@ final class WebhookSender {
   }
 
   /**
-   * An event whose request is waiting or running.
-   *
-   * @param released completes when the sender no longer holds the message
-   */
-  private record Taken(
-      WebhookMessage message, LeasedEvent event, long atNanos, CompletableFuture<Void> released) {}
-
-  /**
    * Creates an idle sender.
    *
    * @param wakeAfterElection requests a wakeup once the data group with this number has a leader
@@ -144,7 +137,7 @@ final class WebhookSender {
     this.id = queue.id();
     this.name = queue.name();
     this.url = urlOf(queue);
-    this.task = new OnDemandTask("webhook-" + name, this::runOnce);
+    this.task = new OnDemandTask("webhook-" + name, this::run);
   }
 
   UUID id() {
@@ -161,6 +154,23 @@ final class WebhookSender {
   /** Returns whether the sender has no thread, timer or request. */
   synchronized boolean isIdle() {
     return inFlight.isEmpty() && phase != Phase.TAKING && task.isIdle() && acks.isIdle();
+  }
+
+  private long run() {
+    giveBackStalled();
+    long delayMs = runOnce();
+    return hasWaiting() ? Math.min(delayMs, Taken.MAX_WAIT.toMillis()) : delayMs;
+  }
+
+  private synchronized boolean hasWaiting() {
+    return !waiting.isEmpty();
+  }
+
+  private synchronized void giveBackStalled() {
+    while (!waiting.isEmpty() && waiting.getFirst().isStalled()) {
+      window.onStalled();
+      giveBack(waiting.pop());
+    }
   }
 
   /** Starts requests for a batch of events, and returns the milliseconds until the next run. */
@@ -362,7 +372,7 @@ final class WebhookSender {
         LeasedEvent leased = LeasedEvent.of(event);
         Optional<WebhookMessage> message = WebhookMessage.of(event);
         if (message.isPresent()) {
-          taken.add(new Taken(message.get(), leased, System.nanoTime(), new CompletableFuture<>()));
+          taken.add(new Taken(message.get(), leased));
         } else {
           String reason = "the headers exceed " + RequestHeaders.MAX_EVENT_CHARS + " characters";
           acks.add(leased.rejected(reason), /* mayDefer= */ false);
@@ -386,6 +396,11 @@ final class WebhookSender {
       window.onTaken(each.message().body().length);
     }
     startWaiting(permits);
+    // A crash would make a dead letter of a last attempt that waits. It comes in a take of its own.
+    if (!waiting.isEmpty() && waiting.getLast().isLastAttempt()) {
+      giveBack(waiting.removeLast());
+      nextTakeAhead = takeCount + 2 * RETRIES_FIRST_ONE_IN;
+    }
     setPhase(Phase.CHECKING);
     wake();
   }
@@ -400,7 +415,12 @@ final class WebhookSender {
   }
 
   private synchronized RequestPool pool() {
-    return isSlow ? webhooks.slowPool : webhooks.responsivePool;
+    if (isSlow) {
+      return webhooks.slowPool;
+    }
+    int maxInFlight =
+        definition().map(queue -> queue.settings().delivery().maxInFlight()).orElse(0);
+    return maxInFlight > RequestWindow.DEFAULT_SLOTS ? webhooks.largePool : webhooks.responsivePool;
   }
 
   /** Returns false if a hand-off is in progress. */
@@ -425,7 +445,7 @@ final class WebhookSender {
   }
 
   private synchronized int wantedAhead(Queue queue) {
-    return window.wantedAhead(queue.settings(), breaker().isOpen());
+    return takeCount < nextTakeAhead ? 0 : window.wantedAhead(queue.settings(), breaker().isOpen());
   }
 
   private synchronized TakeRequest nextTake(
@@ -462,8 +482,7 @@ final class WebhookSender {
       } else if (mayStart && !inFlight.isEmpty()) {
         break;
       } else {
-        acks.add(next.event().returned(), /* mayDefer= */ false);
-        release(waiting.pop());
+        giveBack(waiting.pop());
       }
     }
     permits.forEach(Permit::close);
@@ -472,7 +491,7 @@ final class WebhookSender {
   private synchronized boolean mayStart(Taken taken) {
     return !webhooks.isStopped()
         && breaker().waitMs() <= 0
-        && System.nanoTime() - taken.atNanos() < MAX_SLOT_WAIT_NANOS
+        && !taken.isStalled()
         && definition().equals(Optional.of(taken.event().partition().queue()));
   }
 
@@ -505,6 +524,11 @@ final class WebhookSender {
     if (waiting.isEmpty() || wantedAhead(taken.event().partition().queue()) > 0) {
       wake();
     }
+  }
+
+  private synchronized void giveBack(Taken taken) {
+    acks.add(taken.event().returned(), /* mayDefer= */ false);
+    release(taken);
   }
 
   private synchronized void release(Taken taken) {

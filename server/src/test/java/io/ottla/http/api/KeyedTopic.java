@@ -32,7 +32,7 @@ record KeyedTopic(Api api, String name) {
   }
 
   void setPartitions(int count) {
-    api.send("PATCH", "/topic/" + name, "{\"partitions\":" + count + "}").ok(200);
+    api.send("PATCH", "/topic/" + name + "?force=true", "{\"partitions\":" + count + "}").ok(200);
   }
 
   Api.Response get(String query) {

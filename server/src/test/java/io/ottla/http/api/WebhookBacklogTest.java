@@ -57,7 +57,7 @@ class WebhookBacklogTest {
   @BeforeEach
   void startEndpointAndPublish() throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    endpoint = HttpServer.create(address, 100, "/", this::respond);
+    endpoint = HttpServer.create(address, 400, "/", this::respond);
     endpoint.setExecutor(Thread::startVirtualThread);
     endpoint.start();
     send("POST", "/topic", "{'name':'$','partitions':2}").ok(201);
@@ -116,6 +116,35 @@ class WebhookBacklogTest {
     awaitCount("ready", EVENTS - 200);
   }
 
+  @Test
+  void hangingEndpointHoldsOnlyTheEventsOfItsRequests() {
+    quickRequests = 200;
+    createWebhook("");
+
+    await().until(() -> requests.get() == 210);
+
+    awaitCount("accepted", 200);
+    awaitCount("in_flight", 10);
+  }
+
+  @Test
+  void hangingWebhookWithManySlotsLeavesTheOthersTheirs() {
+    quickRequests = 0;
+    createWebhook(",'max_in_flight':1000");
+    await().until(() -> requests.get() == 256);
+
+    try {
+      for (String slots : List.of("10", "16")) {
+        send("POST", "/webhook", webhook("$-" + slots, ",'max_in_flight':" + slots)).ok(201);
+      }
+
+      await().until(() -> requests.get() == 256 + 10 + 16);
+    } finally {
+      List.of("10", "16")
+          .forEach(slots -> api.delete("/webhook/" + name + "-" + slots + "?force=true"));
+    }
+  }
+
   private void respond(HttpExchange request) throws IOException {
     var headers = request.getRequestHeaders();
     maxRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
@@ -134,12 +163,12 @@ class WebhookBacklogTest {
   }
 
   private void createWebhook(String settings) {
-    String url = "http://127.0.0.1:" + endpoint.getAddress().getPort();
-    send(
-            "POST",
-            "/webhook",
-            "{'name':'$','topics':['$'],'from':'earliest','url':'" + url + "'" + settings + "}")
-        .ok(201);
+    send("POST", "/webhook", webhook("$", settings)).ok(201);
+  }
+
+  private String webhook(String webhookName, String settings) {
+    return "{'name':'%s','topics':['$'],'from':'earliest','url':'http://127.0.0.1:%d'%s}"
+        .formatted(webhookName, endpoint.getAddress().getPort(), settings);
   }
 
   private void awaitCount(String field, int count) {

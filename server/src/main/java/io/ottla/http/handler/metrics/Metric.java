@@ -90,7 +90,7 @@ public enum Metric {
   WEBHOOK_REQUESTS_IN_FLIGHT(
       GAUGE,
       "ottla_webhook_requests_in_flight",
-      "[experimental] Running webhook requests, in the pools for responsive and slow endpoints.",
+      "[experimental] Running webhook requests, in the pools responsive, large and slow.",
       "pool"),
   WEBHOOKS_WAITING(
       GAUGE,

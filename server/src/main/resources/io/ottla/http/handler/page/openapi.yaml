@@ -2975,7 +2975,7 @@ paths:
       summary: Create or update schemas, topics, queues and webhooks from YAML
       description: |
         Resources and fields that the manifest omits stay unchanged. The entire manifest is validated first, so an invalid one changes
-        nothing. An error about it has a `line`. The changes are then made one at a time; if that is interrupted, repeat the request.
+        nothing. An error about it has a `line`. The changes are then made in order; if that is interrupted, repeat the request.
         If no cluster exists, the cluster `main` is created.
       requestBody:
         required: true
