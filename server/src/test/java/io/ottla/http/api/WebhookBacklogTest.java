@@ -73,7 +73,7 @@ class WebhookBacklogTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"null, none, 10", "3, none, 3", "null, key, 10", "null, partition, 1"})
+  @CsvSource({"null, none, 10", "3, none, 3", "null, key, 10", "null, partition, 2"})
   void sendsEachEventOnceWithinItsLimits(String maxInFlight, String order, int slots) {
     createWebhook(",'max_in_flight':" + maxInFlight + ",'order':'" + order + "'");
 
