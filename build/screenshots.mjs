@@ -1,4 +1,4 @@
-// Writes the screenshots of the console in docs/. It starts a temporary server, and runs a small shop against it until the charts have
+// Writes the screenshots of the console for its guide. It starts a temporary server, and runs a small shop against it until the charts have
 // some data. Run it in the root of a checkout. It needs npm, Chromium and the font Inter (Debian's fonts-inter). Set CHROMIUM if the
 // browser is not /usr/bin/chromium.
 //
@@ -123,7 +123,7 @@ async function takeScreenshots(chromium) {
     const page = await browser.newPage({ viewport: { width: 1360, height: 900 } });
     await page.goto(`${url}/#/${view}`, { waitUntil: 'networkidle' });
     await page.waitForFunction(() => document.querySelector('h1') && !document.querySelector('.loading'));
-    await page.screenshot({ path: join('docs', file) });
+    await page.screenshot({ path: join('docs/applications', file) });
     await page.close();
   }
   await browser.close();

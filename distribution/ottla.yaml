@@ -6,7 +6,7 @@ data_dir: /var/lib/ottla/data
 # Creates the cluster main at the first start, so that Kafka clients can connect.
 create_cluster: true
 
-# Continuous backup and tiered storage. See docs/backup.md for credentials, and for using a directory instead.
+# Continuous backup and tiered storage. See docs/operations/backup.md for credentials, and for using a directory instead.
 #bucket: s3://example-backups/ottla?region=eu-west-1
 
 # The memory of the whole process. The heap and many limits are derived from it. Default: 1280MiB, or less on a small machine.
@@ -18,7 +18,7 @@ create_cluster: true
 #  advertised: events.example.org
 
 # By default, the server accepts only local connections, without authentication. To allow remote clients, create a certificate and a token
-# as described in docs/install.md, and uncomment these settings:
+# as described in docs/operations/install.md, and uncomment these settings:
 #host: 0.0.0.0
 #port: 8443
 #token_file: /var/lib/ottla/tokens.json

@@ -20,7 +20,7 @@ export interface NewEvent {
   /** Text to store verbatim, such as a `rawValue`. An alternative to `value`. */
   value_text?: string;
   value_base64?: string;
-  /** The registered schema with which the server encodes `value`, or has decoded it. See docs/schemas.md. */
+  /** The registered schema with which the server encodes `value`, or has decoded it. See docs/events/schemas.md. */
   schema_id?: number;
   headers?: Record<string, string>;
   header_list?: { name: string; value?: string | null; value_base64?: string }[];

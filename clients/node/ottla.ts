@@ -1,4 +1,4 @@
-// A client for the Ottla HTTP API, for Node 26 and later. See docs/clients.md.
+// A client for the Ottla HTTP API, for Node 26 and later. See docs/applications/clients.md.
 import { consume, consumeBatches, transform, type Transformer } from './consumer.js';
 import type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 import type { BatchHandler, Handler } from './handler.js';
@@ -137,7 +137,7 @@ export class Ottla {
 
   /**
    * Processes the events of a queue, until the signal aborts, or `maxJobs` or `stopWhenIdle` ends it. A lease is renewed while its handler
-   * runs. See docs/queues.md.
+   * runs. See docs/jobs/queues.md.
    *
    * The event is accepted if the handler returns, dead-lettered if it throws `Rejected`, and delayed if it throws `Postpone`. After any
    * other error it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Errors are logged. At the queue's time
@@ -172,7 +172,7 @@ export class Ottla {
   }
 
   /**
-   * Creates or updates the resources of a manifest, like `ottla apply`. Requires the operator role. See docs/manifests.md.
+   * Creates or updates the resources of a manifest, like `ottla apply`. Requires the operator role. See docs/applications/manifests.md.
    *
    * @param yaml the text of the manifest
    * @throws OttlaError if the manifest is invalid, or could delete data and `force` is not set

@@ -9,7 +9,7 @@ import { type Send, signalOf, type Transport } from './transport.js';
 export interface ReadOptions {
   /** The start position if there is no cursor or committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`. */
   from?: string;
-  /** A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md. */
+  /** A CEL expression that selects events, such as `key == "ada"`. See docs/events/filters.md. */
   filter?: string;
   /** Whether values with a schema id are returned as stored, in `value_base64`, instead of as JSON. Default: false. */
   raw?: boolean;

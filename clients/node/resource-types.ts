@@ -38,7 +38,7 @@ export interface Topic extends Required<Omit<TopicSettings, 'replication_factor'
   partition_details: { partition: number; leader: number | null; start_offset: number; end_offset: number }[];
 }
 
-/** The status of an erasure by key. See docs/erasure.md. @experimental */
+/** The status of an erasure by key. See docs/operations/erasure.md. @experimental */
 export interface Erasure {
   id: string;
   topic: string;
@@ -59,7 +59,7 @@ export interface Erasure {
 
 /** The settings that queues and webhooks share. @experimental */
 export interface DeliverySettings {
-  /** A CEL expression that selects events. See docs/filters.md. */
+  /** A CEL expression that selects events. See docs/events/filters.md. */
   filter?: string | null;
   /** With `'key'`, an unfinished event holds up only later events of its key. With `true`, it holds up its partition. */
   order?: 'none' | 'partition' | 'key';
@@ -97,7 +97,7 @@ export type NewQueue = Source & QueueSettings;
 /** @experimental */
 export type QueueChanges = QueueSettings & { topics?: string[]; paused?: boolean; owner?: string };
 
-/** A queue's settings, health and numbers of events. See docs/queues.md. @experimental */
+/** A queue's settings, health and numbers of events. See docs/jobs/queues.md. @experimental */
 export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
@@ -130,7 +130,7 @@ export interface Queue extends Required<QueueChanges> {
 /** One of the known values `T`, or one that a later version of the server adds. @experimental */
 export type OpenEnum<T extends string> = T | (string & {});
 
-/** See docs/queues.md. @experimental */
+/** See docs/jobs/queues.md. @experimental */
 export type QueueStatus =
   | 'no_topic'
   | 'losing_events'
@@ -158,7 +158,7 @@ export type JobState = 'ready' | 'scheduled' | 'in_flight' | 'retrying' | 'block
 export interface JobConditions {
   state?: JobState;
   key?: Key;
-  /** A CEL expression. See docs/filters.md. */
+  /** A CEL expression. See docs/events/filters.md. */
   filter?: string;
   /** Text that the job's last error contains, case-sensitive. */
   error?: string;
@@ -297,7 +297,7 @@ export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
   recent_rejections: { at: string; status: number; code: string; detail: string }[];
 }
 
-/** See docs/schedules.md. @experimental */
+/** See docs/jobs/schedules.md. @experimental */
 export interface NewSchedule {
   topic: string;
   /** Five fields: minute, hour, day of the month, month and day of the week. */

@@ -95,7 +95,7 @@ export class Resources<Description, Settings extends object, Changes extends obj
 export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
   /**
    * Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires `erase:TOPIC`. Fails with
-   * `data_loss_not_allowed` if the keys have unfinished jobs or dead letters, unless `force` is set. See docs/erasure.md.
+   * `data_loss_not_allowed` if the keys have unfinished jobs or dead letters, unless `force` is set. See docs/operations/erasure.md.
    *
    * It is not retried. After a failure, the erasure may have started. A second call starts another, which also covers newer events.
    *
@@ -145,7 +145,7 @@ export type WebhookConditions = { search?: string; state?: Webhook['state']; top
 /** `id` is the id that an event was published with, and `limit` is the size of a page. @experimental */
 export type AttemptConditions = Partial<Position> & { outcome?: 'succeeded' | 'failed'; id?: string; limit?: number };
 
-/** Manages outgoing webhooks. See docs/webhooks.md. @experimental */
+/** Manages outgoing webhooks. See docs/jobs/webhooks.md. @experimental */
 export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, WebhookConditions> {
   /** Yields the logged attempts, newest first. */
   attempts(name: string, options?: AttemptConditions & CallOptions): AsyncGenerator<DeliveryAttempt, void> {
@@ -164,7 +164,7 @@ export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, Web
   }
 }
 
-/** Manages schedules. To pause or resume one, `alter` its `paused`. See docs/schedules.md. @experimental */
+/** Manages schedules. To pause or resume one, `alter` its `paused`. See docs/jobs/schedules.md. @experimental */
 export class Schedules extends Resources<Schedule, NewSchedule, ScheduleChanges, { topic?: string }> {
   /** Publishes the schedule's event once more, even if it is paused. It is not retried, because a failed call may have published it. */
   async runNow(name: string, options?: CallOptions): Promise<ScheduledEvent> {

@@ -1,4 +1,4 @@
-// Runs the code of docs/clients.md, queues.md and recipes.md as printed. Only the server's address and the token are replaced.
+// Runs the code of the guides that use the libraries, as printed. Only the server's address and the token are replaced.
 import assert from 'node:assert/strict';
 import { execFileSync, execSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Tests the temporary servers with the real JUnit 5, pytest and node:test. Each runs the example of docs/testing.md as printed, and the
+// Tests the temporary servers with the real JUnit 5, pytest and node:test. Each runs the example of the testing guide as printed, and the
 // tests in temporary-server/, which fail or hang deliberately.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-# One secured server: HTTPS on port 8443, and the Kafka protocol on port 9092. docs/install.md explains how to use it.
+# One secured server: HTTPS on port 8443, and the Kafka protocol on port 9092. docs/operations/install.md explains how to use it.
 # PUBLIC_HOST is the name or address by which clients reach this machine.
 name: ottla
 

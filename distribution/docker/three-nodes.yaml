@@ -1,4 +1,5 @@
-# Three secured nodes: HTTPS on the ports 8443 to 8445, and the Kafka protocol on 9092 to 9094. docs/install.md explains how to use them.
+# Three secured nodes: HTTPS on the ports 8443 to 8445, and the Kafka protocol on 9092 to 9094.
+# docs/operations/install.md explains how to use them.
 # PUBLIC_HOST is the name or address by which clients reach this machine.
 # The nodes share one machine. They survive the loss of a container, not of that machine or its disk.
 name: ottla-nodes

@@ -1,4 +1,4 @@
-# One secured server. docs/install.md explains how to create the ConfigMap and the Secret that it needs.
+# One secured server. docs/operations/install.md explains how to create the ConfigMap and the Secret that it needs.
 # Clients reach it on any Kubernetes node: by HTTPS on port 30443, and by the Kafka protocol on port 30092.
 apiVersion: v1
 kind: Service

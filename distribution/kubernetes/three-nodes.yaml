@@ -1,4 +1,5 @@
-# Three or more secured nodes, on separate machines. docs/install.md explains how to create the ConfigMap and the Secrets, and how to scale.
+# Three or more secured nodes, on separate machines.
+# docs/operations/install.md explains how to create the ConfigMap and the Secrets, and how to scale.
 # Clients reach them on any Kubernetes node: by HTTPS on port 30443, and pod N by the Kafka protocol on port 30092 + N.
 apiVersion: v1
 kind: Service

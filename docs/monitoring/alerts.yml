@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each description gives the first troubleshooting step, and docs/runbook.md has the others.
+# Alert rules for Prometheus. Each description gives the first troubleshooting step, and docs/operations/troubleshooting.md has the others.
 # In prometheus.yml:
 #   rule_files: [alerts.yml]
 groups:
@@ -154,7 +154,7 @@ groups:
           severity: warning
         annotations:
           summary: The server {{ $labels.instance }} is rejecting requests because its memory for requests and responses is exhausted.
-          description: Increase the heap, or have clients send fewer concurrent requests and read responses faster. docs/limits.md lists the limits.
+          description: Increase the heap, or have clients send fewer concurrent requests and read responses faster. docs/reference/limits.md lists the limits.
 
       - alert: OttlaConsumerGroupFallsBehind
         expr: ottla_consumer_group_lag_events > 10000 and deriv(ottla_consumer_group_lag_events[30m]) > 0 and ottla_consumer_group_idle_seconds < 600

@@ -112,7 +112,7 @@ def check_cut_short(extension: str) -> None:
 
 def check_guide() -> None:
     """Runs the guide's commands, and then its examples for pandas and DuckDB."""
-    guide = (Path(__file__).parents[2] / "docs/files.md").read_text().replace("localhost:8080", URL.removeprefix("http://"))
+    guide = (Path(__file__).parents[2] / "docs/events/files.md").read_text().replace("localhost:8080", URL.removeprefix("http://"))
     names: dict[str, Any] = {"pandas": pd}
     totals: list[Row] = []
     for language, code in re.findall(r"```(\w*)\n(.*?)```", guide, re.DOTALL):

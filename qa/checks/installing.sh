@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Functions for the scripts that follow docs/install.md. They source this file in the root of the checkout.
+# Functions for the scripts that follow docs/operations/install.md. They source this file in the root of the checkout.
 
 source qa/checks/programs.sh
 
@@ -33,7 +33,7 @@ documented() {
     /^## / { is_section = $0 == heading }
     /^```/ { is_block = is_section && $0 == "```sh" && ++count == wanted; next }
     is_block { print; found = 1 }
-    END { if (!found) print "echo docs/install.md lacks these commands >&2; false" }' "$checkout/docs/install.md"
+    END { if (!found) print "echo docs/operations/install.md lacks these commands >&2; false" }' "$checkout/docs/operations/install.md"
 }
 
 # prepare PACKAGE...: installs the missing Debian packages, and builds Ottla's packages and a minimal Debian 12.

@@ -1,4 +1,4 @@
-"""A client for the Ottla HTTP API. Durations are in seconds, unless their name gives a unit. See docs/clients.md."""
+"""A client for the Ottla HTTP API. Durations are in seconds, unless their name gives a unit. See docs/applications/clients.md."""
 
 from . import models
 from ._asyncio import AsyncOttla

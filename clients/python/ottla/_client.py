@@ -236,7 +236,7 @@ class Ottla:
         raw: bool = False,
         stop: threading.Event | None = None,
     ) -> None:
-        """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/queues.md.
+        """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/jobs/queues.md.
 
         The event is accepted if the handler returns, dead-lettered if it raises `Rejected`, and delayed if it raises `Postpone`. After any
         other exception it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Exceptions are logged. At the
@@ -320,7 +320,7 @@ class Ottla:
             until: Ends the read after the events that exist (experimental): `latest`, or an ISO 8601 time. A time selects the events with
                 earlier timestamps, even if they are out of order, and a time in `start` is then their inclusive lower bound. Pass both
                 again with a `cursor`.
-            filter: A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md.
+            filter: A CEL expression that selects events, such as `key == "ada"`. See docs/events/filters.md.
             raw: Whether values with a schema id are returned as the stored bytes, instead of as JSON.
             cursor: The `cursor` of an earlier page or event, after which to continue.
             wait: Seconds to wait if no event is available, 0 to 20.

@@ -42,7 +42,7 @@ class Event:
     uid: str
     #: The JSON text of `value` as stored or decoded, without rounded numbers. None for tombstones and non-JSON values.
     raw_value: str | None = field(default=None, kw_only=True, repr=False)
-    #: The schema with which the server decoded `value`, if it did. See docs/schemas.md.
+    #: The schema with which the server decoded `value`, if it did. See docs/events/schemas.md.
     schema_id: int | None = field(default=None, kw_only=True, repr=False)
     #: The schema with which the server decoded `key`, if it did.
     key_schema_id: int | None = field(default=None, kw_only=True, repr=False)

@@ -92,7 +92,9 @@ class AsyncTopics(AsyncResources[models.Topic]):
         return self._items("topics")
 
     async def erase(self, name: str, keys: Iterable[object], *, force: bool = False) -> models.Erasure:
-        """Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires `erase:TOPIC`. See docs/erasure.md.
+        """Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone.
+
+        Requires `erase:TOPIC`. See docs/operations/erasure.md.
 
         It is not retried. After a failure, the erasure may have started. A second call starts another, which also covers newer events.
 
@@ -143,7 +145,7 @@ def list_of_keys(keys: Iterable[object]) -> list[object]:
 
 
 class AsyncQueues(AsyncResources[models.Queue]):
-    """Manages queues. See docs/queues.md. Stability: experimental."""
+    """Manages queues. See docs/jobs/queues.md. Stability: experimental."""
 
     _KIND = "queue"
     _EXISTS_CODE = "queue_exists"
@@ -170,7 +172,7 @@ class AsyncQueues(AsyncResources[models.Queue]):
 
 
 class AsyncWebhooks(AsyncResources[models.Webhook]):
-    """Manages outgoing webhooks. See docs/webhooks.md. Stability: experimental."""
+    """Manages outgoing webhooks. See docs/jobs/webhooks.md. Stability: experimental."""
 
     _KIND = "webhook"
     _EXISTS_CODE = "queue_exists"
@@ -232,7 +234,7 @@ class AsyncWebhooks(AsyncResources[models.Webhook]):
 
 
 class AsyncIncomingWebhooks(AsyncResources[models.IncomingWebhook]):
-    """Manages the endpoints at which providers post into topics. See docs/incoming-webhooks.md. Stability: experimental."""
+    """Manages the endpoints at which providers post into topics. See docs/jobs/incoming-webhooks.md. Stability: experimental."""
 
     _KIND = "incoming-webhook"
     _EXISTS_CODE = "incoming_webhook_exists"
@@ -260,7 +262,7 @@ class AsyncIncomingWebhooks(AsyncResources[models.IncomingWebhook]):
 
 
 class AsyncSchedules(AsyncResources[models.Schedule]):
-    """Manages schedules. See docs/schedules.md. Stability: experimental."""
+    """Manages schedules. See docs/jobs/schedules.md. Stability: experimental."""
 
     _KIND = "schedule"
     _EXISTS_CODE = "schedule_exists"

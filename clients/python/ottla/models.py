@@ -55,7 +55,7 @@ class WaitingPartition(TypedDict):
     """A partition in which an erasure makes no progress at present. Stability: experimental."""
 
     partition: int
-    #: For example `open_transaction`. See docs/erasure.md.
+    #: For example `open_transaction`. See docs/operations/erasure.md.
     reason: str
 
 
@@ -114,7 +114,7 @@ class RateLimit(TypedDict):
 class DeliverySettings(TypedDict, total=False):
     """The settings that queues and webhooks share. Stability: experimental."""
 
-    #: A CEL expression that selects events. See docs/filters.md.
+    #: A CEL expression that selects events. See docs/events/filters.md.
     filter: str | None
     #: With "key", an unfinished event holds up only later events of its key. With True, it holds up its partition.
     order: Literal["none", "partition", "key"]
@@ -173,7 +173,7 @@ class BlockedKey(Position):
 
 
 class Queue(QueueChanges):
-    """A queue's settings, health and numbers of events. See docs/queues.md. Stability: experimental."""
+    """A queue's settings, health and numbers of events. See docs/jobs/queues.md. Stability: experimental."""
 
     name: str
     cluster: str
@@ -232,7 +232,7 @@ class JobConditions(TypedDict, total=False):
 
     state: JobState
     key: object
-    #: A CEL expression. See docs/filters.md.
+    #: A CEL expression. See docs/events/filters.md.
     filter: str
     #: Text that the job's last error contains, case-sensitive.
     error: str

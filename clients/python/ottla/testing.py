@@ -1,4 +1,4 @@
-"""A temporary server, events and jobs for an application's tests. See docs/testing.md."""
+"""A temporary server, events and jobs for an application's tests. See docs/applications/testing.md."""
 
 import os
 import re

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Resolves the programs that `qa/checks/ecosystem` tests. Each profile is one class path. No Ottla module depends on them.
-     When you change a version, update docs/compatibility.md. -->
+     When you change a version, update docs/kafka/compatibility.md. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">

@@ -47,7 +47,7 @@ read(coder, topic);
   }
 
   private static Map<String, String> documentedCredentials() throws Exception {
-    return Files.readAllLines(Path.of("docs/schemas.md")).stream().filter(line -> line.startsWith("basic.auth.")).map(line -> line.replace("TOKEN", TOKEN).split("=", 2)).collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+    return Files.readAllLines(Path.of("docs/events/schemas.md")).stream().filter(line -> line.startsWith("basic.auth.")).map(line -> line.replace("TOKEN", TOKEN).split("=", 2)).collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
   }
 
   private static void write(ConfluentSchemaRegistryCoder coder) throws Exception {

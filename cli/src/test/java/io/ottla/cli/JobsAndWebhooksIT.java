@@ -268,7 +268,7 @@ class JobsAndWebhooksIT {
     awaitOutput("consume credits --json", TRACEPARENT);
   }
 
-  /** Verifies the recipe for optimistic concurrency in docs/recipes.md. */
+  /** Verifies the recipe for optimistic concurrency in docs/applications/recipes.md. */
   @Test
   void exactlyOneConcurrentWriterAppendsAVersion() throws Exception {
     run("topic create accounts");

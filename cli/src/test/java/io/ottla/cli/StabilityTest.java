@@ -31,9 +31,9 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /**
- * Enforces {@code docs/stability.md}: everything has a level, and nothing that was stable in the
- * latest final release has changed incompatibly without an upgrade step. {@code -Dottla.renew}
- * writes the baseline.
+ * Enforces {@code docs/reference/stability.md}: everything has a level, and nothing that was stable
+ * in the latest final release has changed incompatibly without an upgrade step. {@code
+ * -Dottla.renew} writes the baseline.
  */
 @Tag("merge")
 class StabilityTest {
@@ -121,7 +121,7 @@ class StabilityTest {
   @Test
   void manualGivesTheLevelOfEachMetricInItsTable() throws IOException {
     List<String> rows =
-        read("docs/metrics.md").lines().filter(row -> row.startsWith("| `")).toList();
+        read("docs/operations/monitoring.md").lines().filter(row -> row.startsWith("| `")).toList();
 
     for (Metric metric : Metric.values()) {
       String level = metric.help().split("[\\[\\]]", 3)[1];
@@ -133,7 +133,7 @@ class StabilityTest {
 
   @Test
   void manualMarksExactlyTheExperimentalTopicSettings() throws IOException {
-    List<String> rows = read("docs/topic-settings.md").lines().toList();
+    List<String> rows = read("docs/events/topic-settings.md").lines().toList();
 
     for (TopicSetting setting : TopicSetting.values()) {
       assertThat(rows)

@@ -61,7 +61,7 @@ final class CrashCounter {
             ("the server has exited abnormally several times in a row: exits=%d; if a topic or"
                     + " webhook causes this, start with --safe-mode, OTTLA_SAFE_MODE=true or"
                     + " \"safe_mode: true\", and remove it. See \"The server keeps crashing\" in"
-                    + " docs/troubleshooting.md")
+                    + " docs/operations/troubleshooting.md")
                 .formatted(exits));
   }
 

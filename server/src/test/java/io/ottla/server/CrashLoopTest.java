@@ -41,7 +41,7 @@ class CrashLoopTest {
 
     assertThat(new CrashCounter(new SystemDisk(), directory).beforeOpening()).isEmpty();
     assertThat(new CrashCounter(new SystemDisk(), directory).beforeOpening().orElseThrow())
-        .contains("exits=3", "--safe-mode", "docs/troubleshooting.md");
+        .contains("exits=3", "--safe-mode", "docs/operations/troubleshooting.md");
   }
 
   @Test

@@ -27,9 +27,9 @@ public record DocumentedCommand(String location, String command, List<String> ex
   public static final List<String> TUTORIAL =
       List.of(
           "README.md",
-          "docs/concepts.md",
-          "docs/reliability.md",
-          "docs/http.md",
+          "docs/start/concepts.md",
+          "docs/start/guarantees.md",
+          "docs/events/http.md",
           "cli/src/test/resources/requests.md");
 
   private static final String FENCE = "```";

@@ -12,7 +12,8 @@ final class Manual {
   static final Path ROOT = Path.of(System.getProperty("ottla.root", "..")).toAbsolutePath();
   static final String INDEX = "docs/README.md";
 
-  private static final Pattern GUIDE_LINK = Pattern.compile("\\]\\(([\\w-]+\\.md)\\)");
+  private static final Pattern GUIDE_LINK =
+      Pattern.compile("\\]\\(((?!internals/)[\\w/-]+\\.md)\\)");
 
   private Manual() {}
 

@@ -24,50 +24,55 @@ class ManualCoverageTest {
       Map.ofEntries(
           entry("README.md", "clients/test/pages.test.mjs"),
           entry(
-              "docs/backup.md",
+              "docs/operations/backup.md",
               "server/src/test/java/io/ottla/server/config/BucketConfigurationTest.java"),
-          entry("docs/clients.md", "clients/test/pages.test.mjs"),
+          entry("docs/applications/clients.md", "clients/test/pages.test.mjs"),
           entry(
-              "docs/configuration.md",
+              "docs/operations/configuration.md",
               "server/src/test/java/io/ottla/server/config/ConfigurationDocsTest.java"),
           entry(
-              "docs/from-kafka.md",
+              "docs/kafka/from-kafka.md",
               "qa/system-tests/src/test/java/io/ottla/compatibility/FromKafkaPageIT.java"),
           entry(
-              "docs/filters.md",
+              "docs/events/filters.md",
               "server/src/test/java/io/ottla/server/config/ConfigurationTest.java"),
-          entry("docs/frameworks.md", "qa/checks/applications"),
-          entry("docs/install.md", "qa/checks/installing.sh"),
-          entry("docs/integrations.md", "cli/src/test/java/io/ottla/cli/network/ProxiesIT.java"),
+          entry("docs/applications/frameworks.md", "qa/checks/applications"),
+          entry("docs/operations/install.md", "qa/checks/installing.sh"),
           entry(
-              "docs/java.md",
+              "docs/operations/integrations.md",
+              "cli/src/test/java/io/ottla/cli/network/ProxiesIT.java"),
+          entry(
+              "docs/applications/java.md",
               "qa/system-tests/src/test/java/io/ottla/system/client/JavaExampleTest.java"),
-          entry("docs/machines.md", "cli/src/test/java/io/ottla/cli/network/MachinesIT.java"),
           entry(
-              "docs/metrics.md",
+              "docs/operations/machines.md",
+              "cli/src/test/java/io/ottla/cli/network/MachinesIT.java"),
+          entry(
+              "docs/operations/monitoring.md",
               "server/src/test/java/io/ottla/http/api/MetricsReferenceTest.java"),
           entry(
-              "docs/migration.md",
+              "docs/kafka/migration.md",
               "qa/system-tests/src/test/java/io/ottla/compatibility/ecosystem/MirrorMakerIT.java"),
-          entry("docs/queues.md", "clients/test/pages.test.mjs"),
+          entry("docs/jobs/queues.md", "clients/test/pages.test.mjs"),
           entry(
-              "docs/manifests.md",
+              "docs/applications/manifests.md",
               "server/src/test/java/io/ottla/http/api/SchemaRegistryTest.java"),
-          entry("docs/schemas.md", "qa/system-tests/registry/FlinkClient.java"),
-          entry("docs/testing.md", "clients/test/testing.test.mjs"),
-          entry("docs/files.md", "qa/checks/files.py"),
-          entry("docs/tiered-storage.md", "qa/checks/sql"),
-          entry("docs/recipes.md", "clients/test/pages.test.mjs"),
+          entry("docs/events/schemas.md", "qa/system-tests/registry/FlinkClient.java"),
+          entry("docs/applications/testing.md", "clients/test/testing.test.mjs"),
+          entry("docs/events/files.md", "qa/checks/files.py"),
+          entry("docs/operations/tiered-storage.md", "qa/checks/sql"),
+          entry("docs/applications/recipes.md", "clients/test/pages.test.mjs"),
           entry(
-              "docs/security.md",
+              "docs/operations/security.md",
               "qa/system-tests/src/test/java/io/ottla/compatibility/DefaultTopicsIT.java"));
 
   @Test
   void readingOrderIncludesEveryGuide() throws IOException {
-    try (Stream<Path> files = Files.list(Manual.ROOT.resolve("docs"))) {
-      assertThat(
-              files.map(file -> "docs/" + file.getFileName()).filter(name -> name.endsWith(".md")))
+    try (Stream<Path> files = Files.walk(Manual.ROOT.resolve("docs"))) {
+      assertThat(files.map(file -> Manual.ROOT.relativize(file).toString()))
+          .filteredOn(name -> name.matches("docs/(?!internals/|decisions/).*\\.md"))
           .as("DocumentsIT runs only the guides that are linked in " + Manual.INDEX)
+          .isNotEmpty()
           .isSubsetOf(Manual.readingOrder());
     }
   }
@@ -89,7 +94,7 @@ class ManualCoverageTest {
   @Test
   void everyDedicatedTestNamesItsPageInAStringLiteral() throws IOException {
     for (var test : DEDICATED_TESTS.entrySet()) {
-      String fileName = test.getKey().replace("docs/", "");
+      String fileName = Path.of(test.getKey()).getFileName().toString();
 
       assertThat(Manual.read(test.getValue()))
           .as(test.getValue())

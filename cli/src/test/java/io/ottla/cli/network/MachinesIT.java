@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the instructions in {@code docs/machines.md} on three fresh machines, each simulated by a
- * network namespace.
+ * Runs the instructions in {@code docs/operations/machines.md} on three fresh machines, each
+ * simulated by a network namespace.
  */
 class MachinesIT {
   private static final int MACHINES = 3;
@@ -55,7 +55,7 @@ class MachinesIT {
   private static List<String> readCodeBlocks(MachineNetwork network) throws IOException {
     String firstAddress = network.address(1);
     String page =
-        Files.readString(SecuredServer.ROOT.resolve("docs/machines.md"))
+        Files.readString(SecuredServer.ROOT.resolve("docs/operations/machines.md"))
             .replace("10.0.0.", firstAddress.substring(0, firstAddress.length() - 1));
     String[] parts = page.split("```[a-z]*\n", -1);
     List<String> blocks = new ArrayList<>();

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the reverse proxy configurations in {@code docs/integrations.md}. The proxies run on the
- * server's machine but connect to its external address. The clients run on the host.
+ * Tests the reverse proxy configurations in {@code docs/operations/integrations.md}. The proxies
+ * run on the server's machine but connect to its external address. The clients run on the host.
  */
 class ProxiesIT {
   private static final String URL = "https://events.example.org";
@@ -108,7 +108,7 @@ class ProxiesIT {
     assumeThat(RemoteMachine.findExecutable(program))
         .as(program + " is not on the PATH")
         .isPresent();
-    String page = Files.readString(SecuredServer.ROOT.resolve("docs/integrations.md"));
+    String page = Files.readString(SecuredServer.ROOT.resolve("docs/operations/integrations.md"));
     Matcher block = Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL).matcher(page);
     assertThat(block.find()).isTrue();
     Path configDir = Files.createDirectory(directory.resolve(program));

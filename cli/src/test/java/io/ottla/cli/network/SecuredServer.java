@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * A server on a simulated remote machine, with TLS and tokens configured as in {@code
- * docs/security.md}. Its clients run on the host. Not thread-safe.
+ * docs/operations/security.md}. Its clients run on the host. Not thread-safe.
  *
  * <pre>{@code
  * <directory>/server     working directory of the server: certificates, tokens, log and data

@@ -154,7 +154,7 @@ class SecurityErrorsIT {
 
     assertThat(result.exitCode()).isEqualTo(2);
     assertThat(result.output())
-        .contains("--tls-cert with --tls-key", "--token-file", "docs/security.md");
+        .contains("--tls-cert with --tls-key", "--token-file", "docs/operations/security.md");
 
     SecuredServer.launch(
         machine, workDir, List.of("--host", address, "--port", "8081", "--insecure"));

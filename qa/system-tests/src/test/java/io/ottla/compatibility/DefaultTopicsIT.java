@@ -30,8 +30,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * Tests that Kafka clients on another machine can read topics with default settings without
- * configuring a codec. The secured server is set up with the commands in {@code docs/install.md},
- * and its clients use the settings in {@code docs/security.md}.
+ * configuring a codec. The secured server is set up with the commands in {@code
+ * docs/operations/install.md}, and its clients use the settings in {@code
+ * docs/operations/security.md}.
  */
 @Execution(ExecutionMode.SAME_THREAD)
 class DefaultTopicsIT {
@@ -95,15 +96,16 @@ class DefaultTopicsIT {
   }
 
   /**
-   * Runs the security setup commands of {@code docs/install.md} in the test directory, without sudo
-   * and systemd.
+   * Runs the security setup commands of {@code docs/operations/install.md} in the test directory,
+   * without sudo and systemd.
    */
   private void configureSecurity() throws IOException, InterruptedException {
     Files.writeString(
         directory.resolve("ottla.yaml"),
         relocatePaths(Files.readString(ROOT.resolve("distribution/ottla.yaml"))));
     String commands =
-        firstMatch(readDoc("install.md"), "```sh\n([^`]*sudo -u ottla ottla certs[^`]*)```");
+        firstMatch(
+            readDoc("operations/install.md"), "```sh\n([^`]*sudo -u ottla ottla certs[^`]*)```");
     String output =
         runShell(
             SERVER_MACHINE,
@@ -240,7 +242,7 @@ class DefaultTopicsIT {
         client.equals("Java") ? "```properties\n([^`]+)" : "\\| " + client + " \\| `([^`]+)";
     return token.isEmpty()
         ? ""
-        : firstMatch(readDoc("security.md"), pattern).replace("TOKEN", token);
+        : firstMatch(readDoc("operations/security.md"), pattern).replace("TOKEN", token);
   }
 
   private static String readDoc(String name) throws IOException {

@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the Kafka tool examples in {@code docs/from-kafka.md} against a fresh server and checks
- * their documented output. Only the ports are changed.
+ * Runs the Kafka tool examples in {@code docs/kafka/from-kafka.md} against a fresh server and
+ * checks their documented output. Only the ports are changed.
  */
 class FromKafkaPageIT {
-  private static final Path PAGE = Path.of("../../docs/from-kafka.md");
+  private static final Path PAGE = Path.of("../../docs/kafka/from-kafka.md");
   private static final String END_OF_EXAMPLES = "## Differences from Kafka";
 
   /** Matches a fenced code block. Group 1 is the language and group 2 the content. */

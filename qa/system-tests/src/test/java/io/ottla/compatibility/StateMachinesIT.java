@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * group. The differences must be exactly those that the manual lists.
  */
 class StateMachinesIT {
-  private static final Path PAGE = Path.of("../../docs/kafka-state-machines.md");
+  private static final Path PAGE = Path.of("../../docs/kafka/state-machines.md");
 
   /** A row with the state machine, the request, both errors and the number of cases. */
   private static final Pattern DOCUMENTED_DIFFERENCE =

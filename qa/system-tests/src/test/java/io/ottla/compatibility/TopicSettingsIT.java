@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * describes. The differences must be exactly those that the manual lists.
  */
 class TopicSettingsIT {
-  private static final Path PAGE = Path.of("../../docs/topic-settings.md");
+  private static final Path PAGE = Path.of("../../docs/events/topic-settings.md");
   private static final Pattern DOCUMENTED_DIFFERENCE =
       Pattern.compile("(?m)^\\| `([a-z.]+)` \\| (default|accepts|rejects)\\b");
   private static final ConfigResource TOPIC =

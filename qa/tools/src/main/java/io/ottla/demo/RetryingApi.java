@@ -7,8 +7,8 @@ import java.net.URI;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A client that retries as {@code docs/http.md} prescribes: if the connection fails, or the error
- * is {@code retriable}. Any request can fail in this way, because a busy machine can cause an
+ * A client that retries as {@code docs/events/http.md} prescribes: if the connection fails, or the
+ * error is {@code retriable}. Any request can fail in this way, because a busy machine can cause an
  * election or a timeout at any time. Requests must be safe to repeat. Thread-safe.
  */
 final class RetryingApi implements AutoCloseable {

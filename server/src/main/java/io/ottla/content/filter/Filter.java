@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 
 /**
  * A compiled condition on events, in a subset of the <a href="https://cel.dev">Common Expression
- * Language</a>. {@code docs/filters.md} describes the language. Immutable.
+ * Language</a>. {@code docs/events/filters.md} describes the language. Immutable.
  *
  * <p>A missing field is null, except in a <em>strict</em> filter. That matches only if it would in
  * standard CEL, where a missing field is an error, so it never selects more than the same text does

@@ -2,7 +2,10 @@ package io.ottla.platform.stability;
 
 import java.util.Locale;
 
-/** Which releases may change a setting or a metric incompatibly. See {@code docs/stability.md}. */
+/**
+ * Which releases may change a setting or a metric incompatibly. See {@code
+ * docs/reference/stability.md}.
+ */
 public enum Stability {
   /** Only a major release. */
   STABLE,

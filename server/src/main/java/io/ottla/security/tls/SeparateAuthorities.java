@@ -26,7 +26,7 @@ public final class SeparateAuthorities {
       if (nodeAuthorities.stream().anyMatch(node -> isTrustedBy(node, client))) {
         throw new IOException(
             ("clients could act as nodes, because their CA %s in %s is also trusted by %s: create"
-                    + " the nodes' certificates with a separate CA (see docs/machines.md)")
+                 + " the nodes' certificates with a separate CA (see docs/operations/machines.md)")
                 .formatted(client.getSubjectX500Principal(), clientFile, nodeFile));
       }
     }

@@ -72,7 +72,8 @@ final class ConfigurationValidator {
                 host
                     + " is reachable from other machines, so "
                     + String.join(" and ", missing)
-                    + " must be set (see docs/security.md). Alternatively, use 127.0.0.1"));
+                    + " must be set (see docs/operations/security.md). Alternatively, use"
+                    + " 127.0.0.1"));
       }
     } catch (UnknownHostException e) {
       errors.add(configuration.errorMessage(Settings.HOST, host + " cannot be resolved"));
@@ -125,7 +126,7 @@ final class ConfigurationValidator {
                 host
                     + " is reachable from other machines, so "
                     + Settings.PEER_TLS.flag()
-                    + " must be set (see docs/machines.md)"));
+                    + " must be set (see docs/operations/machines.md)"));
       }
       // Debian maps a machine's own name to 127.0.1.1.
       if (isLoopback

@@ -23,8 +23,8 @@ public final class InvalidConfigurationException extends Exception {
   public int report(PrintWriter err) {
     err.print(report);
     err.println(
-        "See ./ottla serve --help for all settings, and docs/configuration.md for an example"
-            + " file.");
+        "See ./ottla serve --help for all settings, and docs/operations/configuration.md for an"
+            + " example file.");
     err.flush();
     return CommandLine.ExitCode.USAGE;
   }

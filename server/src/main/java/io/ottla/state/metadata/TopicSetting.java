@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 /**
  * The definition of each topic setting: its name, effect, default and format. A format accepts the
  * texts that {@code LogConfig} of Kafka 4.4 accepts, and converts them to the closest value that
- * Ottla supports. {@code docs/topic-settings.md} lists the differences. Immutable.
+ * Ottla supports. {@code docs/events/topic-settings.md} lists the differences. Immutable.
  *
  * <p>The names are persisted, so a new setting is a change of format.
  */

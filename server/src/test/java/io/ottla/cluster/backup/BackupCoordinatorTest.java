@@ -767,7 +767,7 @@ class BackupCoordinatorTest {
     assertThat(archive.sizeBytesOf(first)).isPresent();
   }
 
-  /** Checks the deadline for deleted data that docs/backup.md states. */
+  /** Checks the deadline for deleted data that docs/operations/backup.md states. */
   @ParameterizedTest
   @ValueSource(ints = {1, 23, 25})
   void supersededDataLeavesTheBucketWithinTheRetentionPlusTwoDays(int hoursBefore)

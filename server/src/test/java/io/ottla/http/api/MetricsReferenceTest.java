@@ -30,8 +30,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
 /**
- * Checks {@code docs/metrics.md}, the Grafana dashboard and the alert rules against the metrics
- * that the server exports.
+ * Checks {@code docs/operations/monitoring.md}, the Grafana dashboard and the alert rules against
+ * the metrics that the server exports.
  */
 @Tag("merge")
 class MetricsReferenceTest {
@@ -144,7 +144,7 @@ class MetricsReferenceTest {
 
   private static Path docs() {
     Path root = Path.of("").toAbsolutePath();
-    while (!Files.exists(root.resolve("docs/metrics.md"))) {
+    while (!Files.exists(root.resolve("docs/operations/monitoring.md"))) {
       root = root.getParent();
     }
     return root.resolve("docs");
@@ -168,7 +168,7 @@ class MetricsReferenceTest {
 
   @Test
   void documentationMentionsOnlyExistingMetrics() throws IOException {
-    String text = Files.readString(docs().resolve("metrics.md"));
+    String text = Files.readString(docs().resolve("operations/monitoring.md"));
 
     assertThat(METRIC.matcher(text).results().map(match -> match.group(1)))
         .isNotEmpty()
@@ -220,7 +220,7 @@ class MetricsReferenceTest {
 
   @Test
   void documentationListsEveryAlert() throws IOException {
-    String text = Files.readString(docs().resolve("metrics.md"));
+    String text = Files.readString(docs().resolve("operations/monitoring.md"));
 
     Set<String> documented =
         ALERT.matcher(text).results().map(match -> match.group(1)).collect(Collectors.toSet());
@@ -234,7 +234,7 @@ class MetricsReferenceTest {
 
   @Test
   void runbookHasOneEntryForEachAlert() throws IOException {
-    String text = Files.readString(docs().resolve("runbook.md"));
+    String text = Files.readString(docs().resolve("operations/troubleshooting.md"));
     String runbook = text.substring(text.indexOf("\n## Alerts\n"));
 
     assertThat(runbook.lines().filter(line -> line.startsWith("### ")))

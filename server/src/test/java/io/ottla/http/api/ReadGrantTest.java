@@ -407,7 +407,7 @@ class ReadGrantTest {
   @Tag("soak")
   @Test
   void documentedScriptResumesWithANewToken() throws Exception {
-    String guide = Files.readString(Path.of("../docs/filters.md"));
+    String guide = Files.readString(Path.of("../docs/events/filters.md"));
     int start = guide.indexOf("async function subscribe");
     String subscribe =
         guide

@@ -380,7 +380,7 @@ class SchemaRegistryTest {
 
   @Test
   void documentedManifestRegistersItsSchema() throws Exception {
-    String page = Files.readString(Path.of("../docs/manifests.md"));
+    String page = Files.readString(Path.of("../docs/applications/manifests.md"));
     int start = page.indexOf("schemas:", page.indexOf("```yaml"));
 
     apply("main", page.substring(start, page.indexOf("```", start)));

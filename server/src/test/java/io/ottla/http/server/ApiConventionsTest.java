@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 
-/** Tests that {@code openapi.yaml} follows {@code docs/api-conventions.md}. */
+/** Tests that {@code openapi.yaml} follows {@code docs/reference/api-conventions.md}. */
 @Tag("merge")
 class ApiConventionsTest {
   /**

@@ -143,8 +143,8 @@ class OpenApiReferenceTest {
   /** Returns the first capturing group of each match in the user documentation. */
   private static Set<String> find(Pattern pattern) throws IOException {
     Set<String> matches = new TreeSet<>();
-    try (Stream<Path> files = Files.list(DOCS)) {
-      for (Path file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
+    try (Stream<Path> files = Files.walk(DOCS)) {
+      for (Path file : files.filter(OpenApiReferenceTest::isGuide).toList()) {
         pattern
             .matcher(Files.readString(file))
             .results()
@@ -152,6 +152,12 @@ class OpenApiReferenceTest {
       }
     }
     return matches;
+  }
+
+  private static boolean isGuide(Path file) {
+    return file.toString().endsWith(".md")
+        && !file.startsWith(DOCS.resolve("internals"))
+        && !file.startsWith(DOCS.resolve("decisions"));
   }
 
   /** Returns the allowed fields, as listed in the handler's error message for an unknown field. */

@@ -48,7 +48,8 @@ class BucketConfigurationTest {
 
   @Test
   void guideShowsTheDefaults(@TempDir Path directory) throws Exception {
-    String example = Files.readString(Path.of("../docs/backup.md")).split("```(yaml)?", -1)[1];
+    String example =
+        Files.readString(Path.of("../docs/operations/backup.md")).split("```(yaml)?", -1)[1];
     Path file = Files.writeString(directory.resolve("ottla.yaml"), example);
 
     Configuration documented = TestConfigurations.of("--config", file.toString());

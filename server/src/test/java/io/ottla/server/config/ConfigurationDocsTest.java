@@ -34,7 +34,8 @@ class ConfigurationDocsTest {
   @Test
   void documentedExampleFileIsValid(@TempDir Path directory)
       throws IOException, InvalidConfigurationException {
-    String example = readFile(ROOT.resolve("docs/configuration.md")).split("```(yaml)?", -1)[1];
+    String example =
+        readFile(ROOT.resolve("docs/operations/configuration.md")).split("```(yaml)?", -1)[1];
     Path file = Files.writeString(directory.resolve("ottla.yaml"), example);
 
     assertThat(TestConfigurations.of("--config", file.toString()).get(Settings.PORT))

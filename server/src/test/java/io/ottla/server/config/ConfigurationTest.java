@@ -96,7 +96,7 @@ class ConfigurationTest {
 
   @Test
   void configurationInTheFiltersGuideIsValid() throws Exception {
-    String guide = Files.readString(Path.of("../docs/filters.md"));
+    String guide = Files.readString(Path.of("../docs/events/filters.md"));
     Path file = writeFile(guide.replaceFirst("(?s).*?```yaml\n(.*?)```.*", "$1"));
 
     assertThat(read(Map.of(), "--config", file.toString()).find(Settings.FILTERS))

@@ -138,7 +138,7 @@ class HealthProblemTest {
 
   @Test
   void guideListsEveryKindWithItsSeverity() throws IOException {
-    List<String> guide = Files.readAllLines(Path.of("../docs/troubleshooting.md"));
+    List<String> guide = Files.readAllLines(Path.of("../docs/operations/troubleshooting.md"));
 
     for (ProblemKind kind : ProblemKind.values()) {
       String code = "`" + kind.name().toLowerCase(Locale.ROOT) + "`";

@@ -202,7 +202,7 @@ class TopicConfigTest {
 
   @Test
   void manualDescribesEverySetting() throws IOException {
-    String page = Files.readString(Path.of("../docs/topic-settings.md"));
+    String page = Files.readString(Path.of("../docs/events/topic-settings.md"));
 
     for (TopicSetting setting : TopicSetting.values()) {
       assertThat(page).contains("`" + setting.kafkaName() + "`");

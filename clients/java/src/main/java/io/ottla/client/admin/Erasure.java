@@ -45,7 +45,7 @@ public record Erasure(
    * Immutable.
    *
    * @param partition the partition number
-   * @param reason for example {@code open_transaction}; see {@code docs/erasure.md}
+   * @param reason for example {@code open_transaction}; see {@code docs/operations/erasure.md}
    */
   public record WaitingPartition(int partition, String reason) {}
 

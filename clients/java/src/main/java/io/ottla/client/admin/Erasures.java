@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Erases events by key, as described in {@code docs/erasure.md}. Requires the grant {@code
- * erase:TOPIC}. Obtained from {@link OttlaAdmin#erasures}, whose rules for timeouts and errors
- * apply. Thread-safe.
+ * Erases events by key, as described in {@code docs/operations/erasure.md}. Requires the grant
+ * {@code erase:TOPIC}. Obtained from {@link OttlaAdmin#erasures}, whose rules for timeouts and
+ * errors apply. Thread-safe.
  */
 @Experimental
 public final class Erasures {

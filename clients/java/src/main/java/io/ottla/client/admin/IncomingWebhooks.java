@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages incoming webhooks, as described in {@code docs/incoming-webhooks.md}. Obtained from
+ * Manages incoming webhooks, as described in {@code docs/jobs/incoming-webhooks.md}. Obtained from
  * {@link OttlaAdmin#incomingWebhooks}, whose rules for timeouts and errors apply. Thread-safe.
  */
 @Experimental

@@ -77,7 +77,7 @@ public final class JobSelector {
   /**
    * {@return a selector for those of these jobs whose events match a filter}
    *
-   * @param filter an expression as described in {@code docs/filters.md}
+   * @param filter an expression as described in {@code docs/events/filters.md}
    */
   public JobSelector withFilter(String filter) {
     return with("filter", filter);

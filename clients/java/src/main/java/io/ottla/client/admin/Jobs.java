@@ -21,10 +21,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects and changes the jobs of queues and webhooks, as described in {@code docs/queues.md}. An
- * id or position that matches nothing fails with {@code job_not_found}. A change by conditions may
- * take several requests, so it can fail after it has changed some jobs. Obtained from {@link
- * OttlaAdmin#jobs}, whose rules for timeouts and errors apply. Thread-safe.
+ * Inspects and changes the jobs of queues and webhooks, as described in {@code
+ * docs/jobs/queues.md}. An id or position that matches nothing fails with {@code job_not_found}. A
+ * change by conditions may take several requests, so it can fail after it has changed some jobs.
+ * Obtained from {@link OttlaAdmin#jobs}, whose rules for timeouts and errors apply. Thread-safe.
  */
 @Experimental
 public final class Jobs {

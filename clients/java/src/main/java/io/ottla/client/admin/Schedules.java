@@ -16,7 +16,7 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * Manages schedules, as described in {@code docs/schedules.md}. Obtained from {@link
+ * Manages schedules, as described in {@code docs/jobs/schedules.md}. Obtained from {@link
  * OttlaAdmin#schedules}, whose rules for timeouts and errors apply. Thread-safe.
  */
 @Experimental

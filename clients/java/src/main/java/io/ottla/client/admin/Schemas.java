@@ -14,9 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the schema registry of a cluster, as described in {@code docs/schemas.md}. Obtained from
- * {@link OttlaAdmin#schemas}, whose rules for timeouts and errors apply to each request.
- * Thread-safe.
+ * Manages the schema registry of a cluster, as described in {@code docs/events/schemas.md}.
+ * Obtained from {@link OttlaAdmin#schemas}, whose rules for timeouts and errors apply to each
+ * request. Thread-safe.
  */
 @Experimental
 public final class Schemas {

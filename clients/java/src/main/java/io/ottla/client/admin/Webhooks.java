@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages outgoing webhooks, as described in {@code docs/webhooks.md}. Obtained from {@link
+ * Manages outgoing webhooks, as described in {@code docs/jobs/webhooks.md}. Obtained from {@link
  * OttlaAdmin#webhooks}, whose rules for timeouts and errors apply. Thread-safe.
  */
 @Experimental

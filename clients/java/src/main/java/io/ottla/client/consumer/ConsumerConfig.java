@@ -146,8 +146,8 @@ public final class ConsumerConfig {
      * Sets a filter, which all members of a group must share. Commits also cover the records that
      * it skips.
      *
-     * @param filter a CEL expression, as described in {@code docs/filters.md}; null (the default)
-     *     for all records
+     * @param filter a CEL expression, as described in {@code docs/events/filters.md}; null (the
+     *     default) for all records
      * @return this builder
      */
     public Builder filter(@Nullable String filter) {

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxBytes the maximum total size of the events, up to 16 MiB; the first event is returned
  *     even if it is larger
  * @param maxWait how long to wait if no event is available, up to one minute
- * @param filter a CEL expression, as described in {@code docs/filters.md}; null for all events
+ * @param filter a CEL expression, as described in {@code docs/events/filters.md}; null for all
+ *     events
  * @param raw whether values with a schema id are returned as stored, instead of as JSON
  * @param key the only key to read, as text; or null. See {@link #withKey(String)}
  * @param keyBase64 the only key to read, in Base64; or null. See {@link #withKey(byte[])}

@@ -109,7 +109,7 @@ record Deployment(Path directory, List<ServerProcess> servers, Api api, Endpoint
     Api api =
         new Api(URI.create("https://app:" + token + "@" + nodes.node(1).url().getAuthority()));
     String security =
-        new Guide("security.md")
+        new Guide("operations/security.md")
             .block("Kafka clients", "properties")
             .replace("ca.pem", authority.certificate().toString())
             .replace("TOKEN", token);

@@ -30,11 +30,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Moves topics and consumer groups from Apache Kafka to Ottla and back, with the unchanged commands
- * of {@code docs/migration.md}.
+ * of {@code docs/kafka/migration.md}.
  */
 @ExtendWith(Deployment.Resolver.class)
 class MirrorMakerIT {
-  private static final Guide GUIDE = new Guide("migration.md");
+  private static final Guide GUIDE = new Guide("kafka/migration.md");
 
   private static final String ORDERS = "shop-orders";
   private static final String AUDIT = "shop-audit";

@@ -15,32 +15,32 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The code examples of {@code docs/java.md}. {@link JavaExampleTest} checks that the marked blocks
- * match the guide.
+ * The code examples of {@code docs/applications/java.md}. {@link JavaExampleTest} checks that the
+ * marked blocks match the guide.
  */
 final class ClientGuide {
   private ClientGuide() {}
 
   static void create(String url) {
-    // docs/java.md: create
+    // docs/applications/java.md: create
     try (var admin = new OttlaAdmin(url)) {
       admin.createTopic(null, "web-orders", Settings.NONE.with("partitions", 3));
     }
-    // docs/java.md: end
+    // docs/applications/java.md: end
   }
 
   static void publish(String url) {
-    // docs/java.md: publish
+    // docs/applications/java.md: publish
     try (var producer = new OttlaProducer(ProducerConfig.builder(url).build())) {
       var order = ProducerRecord.ofJson("web-orders", "u42", "{\"total\":99}").withId("o-77");
       var stored = producer.send(order).join();
       System.out.println(stored.offset() + ", repeated: " + stored.repeated());
     }
-    // docs/java.md: end
+    // docs/applications/java.md: end
   }
 
   static void consume(String url) {
-    // docs/java.md: work
+    // docs/applications/java.md: work
     var config = ConsumerConfig.builder(url).group("shipping").clientId("web-1").autoCommit(false);
     try (var consumer = new OttlaConsumer(config.build())) {
       consumer.subscribe("web-orders");
@@ -49,21 +49,21 @@ final class ClientGuide {
       }
       consumer.commitSync();
     }
-    // docs/java.md: end
+    // docs/applications/java.md: end
   }
 
   static void replay(String url) {
-    // docs/java.md: replay
+    // docs/applications/java.md: replay
     try (var reader = new OttlaReader(ServerAddress.of(url))) {
       var request = new ReadRequest(null, "web-orders", 500, 1_000_000, Duration.ZERO);
       var page = reader.read(request, 0, "earliest");
       System.out.println(page.records() + ", continue at " + page.nextOffset());
     }
-    // docs/java.md: end
+    // docs/applications/java.md: end
   }
 
   static void cancel(String url) {
-    // docs/java.md: cancel
+    // docs/applications/java.md: cancel
     try (var admin = new OttlaAdmin(url);
         var producer = new OttlaProducer(ProducerConfig.builder(url).build())) {
       admin.createTopic(null, "renewals", Settings.NONE);
@@ -73,6 +73,6 @@ final class ClientGuide {
       producer.send(reminder.withDelay(Duration.ofDays(3))).join();
       admin.jobs(null).cancel("renewal-mails", JobSelector.id("renewal-u42"));
     }
-    // docs/java.md: end
+    // docs/applications/java.md: end
   }
 }

@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the examples in {@code docs/java.md} match the compiled code in {@link ClientGuide}.
+ * Checks that the examples in {@code docs/applications/java.md} match the compiled code in {@link
+ * ClientGuide}.
  */
 class JavaExampleTest {
   private static final Pattern JAVA_CODE_BLOCK = Pattern.compile("(?s)```java\\n(.*?)\\n```");
@@ -22,10 +23,12 @@ class JavaExampleTest {
     Path sourceFile =
         root.resolve("qa/system-tests/src/test/java/io/ottla/system/client/ClientGuide.java");
     Pattern markedBlock =
-        Pattern.compile("(?s)// docs/java.md: [\\w ]+\\n(.*?)\\n\\s*// docs/java.md: end");
+        Pattern.compile(
+            "(?s)// docs/applications/java.md: [\\w ]+\\n(.*?)\\n\\s*// docs/applications/java.md:"
+                + " end");
 
     List<String> documented =
-        extractBlocks(JAVA_CODE_BLOCK, Files.readString(root.resolve("docs/java.md")));
+        extractBlocks(JAVA_CODE_BLOCK, Files.readString(root.resolve("docs/applications/java.md")));
 
     assertThat(documented)
         .isEqualTo(extractBlocks(markedBlock, Files.readString(sourceFile)))

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the figure in {@code docs/limits.md}: with the default memory, a classic group has 1,000
- * members that subscribe to the same 500 topics, each with two assignors.
+ * Tests the figure in {@code docs/reference/limits.md}: with the default memory, a classic group
+ * has 1,000 members that subscribe to the same 500 topics, each with two assignors.
  */
 @Tag("soak")
 class WideGroupIT {

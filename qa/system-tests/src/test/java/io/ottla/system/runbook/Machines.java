@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The machines of a deployment, set up as in {@code docs/machines.md}, and the operator's shell.
- * Only {@link #running} is thread-safe.
+ * The machines of a deployment, set up as in {@code docs/operations/machines.md}, and the
+ * operator's shell. Only {@link #running} is thread-safe.
  */
 final class Machines implements AutoCloseable {
   static final String TOKEN_FILE = "ottla-tokens.json";

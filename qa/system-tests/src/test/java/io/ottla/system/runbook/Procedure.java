@@ -9,6 +9,9 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
 @interface Procedure {
-  /** Each is a file in {@code docs}, a colon and a heading: {@code machines.md: Move a node}. */
+  /**
+   * Each is a file in {@code docs/operations}, a colon and a heading: {@code machines.md: Move a
+   * node}.
+   */
   String[] value();
 }

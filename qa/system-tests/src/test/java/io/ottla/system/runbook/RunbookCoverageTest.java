@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that each procedure has a test. A procedure is a section with numbered steps. */
 class RunbookCoverageTest {
-  private static final List<String> PAGES = List.of("operations.md", "machines.md", "backup.md");
+  private static final List<String> PAGES = List.of("production.md", "machines.md", "backup.md");
   private static final Path TESTS = Path.of("src/test/java/io/ottla/system/runbook");
   private static final Pattern SECTION_NAME = Pattern.compile("\"(\\w+\\.md: [^\"]+)\"");
   private static final Pattern FIRST_STEP = Pattern.compile("(?m)^(\\*\\*)?1\\. ");
@@ -21,8 +21,8 @@ class RunbookCoverageTest {
   /** The sections with numbered steps that no test of this package follows. */
   private static final Set<String> EXCEPTIONS =
       Set.of(
-          "operations.md: Before production", // a checklist
-          "operations.md: Upgrade", // the soak step upgrade
+          "production.md: Before production", // a checklist
+          "production.md: Upgrade", // the soak step upgrade
           "machines.md: Set up", // MachinesIT
           "machines.md: From one server to three"); // SingleNodeMigrationIT
 
@@ -56,7 +56,8 @@ class RunbookCoverageTest {
   private static List<Section> readSections() throws IOException {
     List<Section> sections = new ArrayList<>();
     for (String page : PAGES) {
-      for (String text : Files.readString(Path.of("../../docs", page)).split("\n##+ ", -1)) {
+      for (String text :
+          Files.readString(Path.of("../../docs/operations", page)).split("\n##+ ", -1)) {
         String heading = text.lines().findFirst().orElseThrow();
         sections.add(new Section(page + ": " + heading, FIRST_STEP.matcher(text).find()));
       }

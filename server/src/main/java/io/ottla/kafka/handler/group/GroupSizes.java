@@ -13,7 +13,8 @@ import org.apache.kafka.common.protocol.Errors;
 public final class GroupSizes {
   /** The message for the errors that this class returns. */
   public static final String NO_MEMORY_MESSAGE =
-      "not enough request memory to describe the group; see 'Consumer groups' in docs/limits.md";
+      "not enough request memory to describe the group; see 'Consumer groups' in"
+          + " docs/reference/limits.md";
 
   /** Estimated heap size of a member's description, and its serialized size, without its topics. */
   public static final int MEMBER_BYTES = 256;

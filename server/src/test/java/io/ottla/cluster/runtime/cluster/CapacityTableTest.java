@@ -28,11 +28,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Computes the table of capacities in {@code docs/limits.md}. {@code -Dottla.renew} rewrites it.
+ * Computes the table of capacities in {@code docs/reference/limits.md}. {@code -Dottla.renew}
+ * rewrites it.
  */
 @Tag("merge")
 class CapacityTableTest {
-  private static final Path GUIDE = Path.of("../docs/limits.md");
+  private static final Path GUIDE = Path.of("../docs/reference/limits.md");
   private static final String HEADER =
       "| `memory` | 400 MiB | 1,280 MiB (default) | 4 GiB |\n|---|--:|--:|--:|\n";
   private static final int DATA_GROUPS = 3;
@@ -86,7 +87,7 @@ class CapacityTableTest {
   private String eventRows() {
     return inAllGroups("jobs in flight, taken one at a time", QueueCapacity::jobsInFlight)
         + inAllGroups(
-            "jobs that [wait for a retry, and dead letters](queues-reference.md#limits)",
+            "jobs that [wait for a retry, and dead letters](../jobs/queues.md#limits)",
             QueueCapacity::retryingJobs)
         + inAllGroups("delayed events", QueueCapacity::delayedEvents)
         + inAllGroups(
@@ -95,7 +96,7 @@ class CapacityTableTest {
         + inAllGroups(
             "keys that take turns while each has a backlog", QueueCapacity::keysWithBacklogs)
         + inAllGroups(
-            "[gaps in the backlogs of keys](queues-reference.md#a-key-with-a-large-backlog)",
+            "[gaps in the backlogs of keys](../jobs/queues.md#a-key-with-a-large-backlog)",
             QueueCapacity::scatteredBacklog);
   }
 

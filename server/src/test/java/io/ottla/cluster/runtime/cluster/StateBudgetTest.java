@@ -144,7 +144,7 @@ class StateBudgetTest {
   @ParameterizedTest
   @EnumSource
   void guideListsTheErrorOfEveryKind(StateKind kind) throws IOException {
-    assertThat(Files.readAllLines(DOCS.resolve("limits.md")))
+    assertThat(Files.readAllLines(DOCS.resolve("reference/limits.md")))
         .filteredOn(line -> line.startsWith("| `" + kind.publicName() + "` |"))
         .singleElement()
         .asString()

@@ -35,7 +35,7 @@ class GroupSizesTest {
         .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
   }
 
-  /** Tests the figure in {@code docs/limits.md}. */
+  /** Tests the figure in {@code docs/reference/limits.md}. */
   @Test
   void aTokenCanDescribeAThousandMembersWith500TopicsWithTheDefaultMemory() {
     List<String> topics =
