@@ -12,6 +12,9 @@ import java.util.TreeMap;
 /**
  * A snapshot of a replica's progress relative to the other members of its group. Immutable.
  *
+ * <p>A follower is stalled if it applies nothing for ten seconds while its leader is ahead. The
+ * reason is logged once a minute.
+ *
  * @param local the status of the replica itself
  * @param hasLeader whether the replica has a known leader, which may be itself
  * @param peers the status of every other member, by broker id

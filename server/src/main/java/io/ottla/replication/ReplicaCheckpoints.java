@@ -45,6 +45,9 @@ import org.slf4j.LoggerFactory;
  * ReplicationSettings#lagRetentionBytes} or {@link ReplicationSettings#maxRetainedEntries}, or an
  * entry approaches the {@link ReplicationSettings#erasureDeadline}. After such a purge, that member
  * has to be rebuilt. The backup is treated like such a member, and then resumes with a snapshot.
+ *
+ * <p>A checkpoint is due every 64 MiB, or an eighth of a smaller heap. A replay of at least 1,000
+ * entries or 4 MiB ends with a checkpoint, so that the next startup does not repeat it.
  */
 final class ReplicaCheckpoints {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCheckpoints.class);

@@ -31,6 +31,11 @@ import org.slf4j.LoggerFactory;
  * the timeout, the broker fails and disconnects, so that the other members can elect a leader. A
  * stalled election also fails the broker. If a replica has no leader or is not catching up, the
  * reason is logged once.
+ *
+ * <p>It measures time by counting its own checks, so a pause of the entire process is not mistaken
+ * for a stall. Ratis ends an election for good if the vote cannot be persisted, which shows as a
+ * candidate that no longer requests votes. A follower with an fsync in progress counts as
+ * responsive, so a slow one does not depose its leader.
  */
 public final class StallMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StallMonitor.class);

@@ -38,6 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
  * publishes and reads. {@code -Dottla.attacks=REGEX} selects attacks by name, and {@code
  * -Dottla.attackers=N} sets how many clients send each kind of request. {@code -Dottla.small=true}
  * gives the server the smallest {@code memory}, within which it must stay.
+ *
+ * <p>It attacks every route and every Kafka API as the weakest principal that may call it. {@code
+ * RouteAttacksTest} and {@code KafkaAttacksTest} fail if one has no attack. Each array of a Kafka
+ * request gets equal elements, and elements whose hash codes collide.
  */
 @Tag("soak")
 class AvailabilityTest {

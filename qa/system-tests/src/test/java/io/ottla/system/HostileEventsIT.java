@@ -61,6 +61,9 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Gives every kind of reader events and batches that are far larger than their stored form. The
  * server has the smallest {@code memory}, and must stay within it.
+ *
+ * <p>It also reads, erases, compacts and restores the largest batches at once, beside full pools
+ * for requests, responses, partitions, producers, ids and delayed events.
  */
 @Tag("soak")
 @Isolated("keeps two cores busy for minutes, so other tests would lose their leaders")

@@ -38,6 +38,10 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Tests adding and removing nodes and splitting cells, in deployments of up to six local processes.
+ *
+ * <p>A single copy usually reaches its throttle rate, but two concurrent copies among six nodes can
+ * be CPU-bound on a small machine. Each reassignment takes about two seconds in addition to the
+ * copy.
  */
 @Timeout(900)
 @Isolated("timing-sensitive")

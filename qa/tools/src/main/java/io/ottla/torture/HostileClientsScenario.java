@@ -30,6 +30,26 @@ import tools.jackson.databind.node.ObjectNode;
  * Runs every kind of hostile client alongside the normal workload, while a well-behaved canary
  * client measures publish latency. Each round starts with a baseline period without hostile
  * clients. Not thread-safe.
+ *
+ * <p>The run fails if the server exits, returns a response that {@code openapi.yaml} does not list,
+ * or loses acknowledged events. It also fails if the server reports that it is ready but does not
+ * accept an event in every partition.
+ *
+ * <p>Each minute has three phases:
+ *
+ * <ol>
+ *   <li>Only the standard workload runs, as a baseline.
+ *   <li>The hostile clients share a token that is rate-limited to 20 requests and 1 MiB per second.
+ *   <li>The hostile clients flood the server with an unlimited token.
+ * </ol>
+ *
+ * <p>The canary client's latency is reported for each phase. It never fails the run, because the
+ * hostile clients compete with the server for CPU.
+ *
+ * <p>After the run, heap usage must return to within 32 MB of its initial value. It is measured
+ * with the workload paused and just after every journal has rolled to a new file; otherwise, cached
+ * batches and journal entries would distort the result. Memory that the JVM reclaims under pressure
+ * is excluded.
  */
 public final class HostileClientsScenario {
   private static final String HOSTILE_TOPIC = "hostile";

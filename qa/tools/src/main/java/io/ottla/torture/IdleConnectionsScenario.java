@@ -28,6 +28,9 @@ import tools.jackson.databind.node.ObjectNode;
  * Opens thousands of connections that are idle, or that send or read one byte per second. They must
  * barely affect the latency of a well-behaved canary client, and the server must free their memory
  * afterwards. Not thread-safe.
+ *
+ * <p>The run fails if the canary client's p99 exceeds twice the baseline plus 10 ms, or if any of
+ * its requests is rejected.
  */
 public final class IdleConnectionsScenario {
   private static final String TOPIC = "canary";

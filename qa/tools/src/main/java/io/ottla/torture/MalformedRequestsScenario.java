@@ -26,6 +26,12 @@ import tools.jackson.databind.JsonNode;
  * Fuzzes the server with requests derived from its OpenAPI description and from byte mutations. The
  * server must respond to each and free all memory afterwards, and the connection of a well-behaved
  * canary client must not be affected. Not thread-safe.
+ *
+ * <p>The run fails if the server does not respond, sends invalid HTTP, or returns a {@code 5xx}
+ * caused by an internal failure. The exception is a request that ends within its headers, for which
+ * the server just closes the connection. A canary client publishes over a single connection
+ * throughout; that connection must stay open, and none of its events may be lost. Afterwards, heap
+ * usage must return to within 16 MiB of its initial value.
  */
 public final class MalformedRequestsScenario {
   private static final String CANARY_TOPIC = "canary";

@@ -20,6 +20,14 @@ import java.util.concurrent.locks.LockSupport;
  * Injects faults into a deployment of three or more nodes, each in its own network namespace:
  * killed, stopped and paused processes, network partitions, packet loss, slow links and lost disks.
  * Not thread-safe.
+ *
+ * <p>A fault of one node lasts until the other nodes have written to every partition of a topic.
+ * The exceptions are pauses of up to three seconds, and faults that begin while another node is
+ * still catching up.
+ *
+ * <p>A run also has 120 schedules. Before each fault, all clocks step to the end of a minute, so
+ * that the fault meets the publishing. Some steps skip minutes, and some go back. Each time must be
+ * found once: as its own event, or counted as missed.
  */
 public final class MultiNodeScenario {
 

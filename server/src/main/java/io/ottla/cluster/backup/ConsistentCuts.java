@@ -32,6 +32,15 @@ import java.util.UUID;
  *
  * <p>If all leaders are in this process, that check follows the reports sooner than an entry is
  * normally committed. The first attempt therefore delays no proposals.
+ *
+ * <p>Safety rests on the checks alone, so the delay needs no lock and may expire. It expires after
+ * 50 ms, or up to 800 ms after failed cuts.
+ *
+ * <p>A cut must have all the groups that its own metadata lists. During a split, restore points
+ * therefore pause until each new group has a snapshot. It reuses the objects of its parent.
+ *
+ * <p>A restore point has two times. Users select it by the wall clock, and it expires by the
+ * guarded clock. The two can differ by hours, for example after a virtual machine was suspended.
  */
 final class ConsistentCuts {
   private static final long MIN_HOLD_MS = 50;

@@ -22,6 +22,16 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: a segment is offloaded only from a restore point that the lease {@link #covers}. A
  * later writer reads that restore point first, so its garbage collection finds the lease.
+ *
+ * <p>The metadata has the holder's id, and for each broker a hash of its <em>location</em>: the
+ * real path and the inode number of the cluster's directory, the host name, the machine id, and the
+ * hosts in the Kafka and peer addresses. In a container, the host name, the machine id and IP
+ * addresses change in ordinary restarts, and are left out ({@code MachineIdentity}). A new
+ * coordinator compares the locations of the brokers that respond. If most of them differ, it takes
+ * a new id and logs a warning. The backup continues, and the old lease keeps the segments from
+ * before. {@code ottla backup retire} is how an operator says that the cluster has only moved. A
+ * running coordinator records new locations once a minute, so nodes can be moved or replaced one at
+ * a time.
  */
 final class LeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseRenewer.class);

@@ -35,6 +35,22 @@ import org.slf4j.LoggerFactory;
  * Carries out the running erasures by key in the partitions with a local leader, as {@link
  * ErasurePlanner} directs. All progress is replicated, so any leader can continue. Confined to the
  * thread of {@link ErasureSweeper}.
+ *
+ * <p>An erasure by key is one record in the metadata, with digests of the keys and the end of each
+ * partition at the request. The leader of each partition scans its log ({@code ErasurePlanner}),
+ * and the entry that removes records also advances the erasure's progress and count. The controller
+ * completes it when all partitions have finished. Readers need no filter, and their caches depend
+ * on a replicated count of these rewrites.
+ *
+ * <p>An end is an offset and a leader epoch, so it excludes the events that reuse offsets after a
+ * log has moved backwards. A restore or an unclean recovery can therefore set the erasure to {@code
+ * running} again. A restore does the work in its replay, except in offloaded segments, which may
+ * not fit on the disks. It marks them as hidden in the erasure's progress, and {@code
+ * LocalPartitionReader} rejects reads of them until the erasure has passed them.
+ *
+ * <p>An unclean recovery can also return a transaction part to its outbox, and its events would
+ * then get new offsets. So the erasure has an end in each coordinator's journal too, and {@code
+ * OutboxEraser} removes its keys from the parts before that end when they are delivered again.
  */
 final class KeyEraser {
   private static final Logger LOG = LoggerFactory.getLogger(KeyEraser.class);

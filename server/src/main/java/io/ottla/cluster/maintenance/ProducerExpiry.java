@@ -38,6 +38,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Kafka producers, and HTTP producers that have chosen a UUID, are not registered in the
  * metadata. Each data group expires them independently after {@link #UNREGISTERED_IDLE_TIMEOUT}.
+ *
+ * <p>Ids are assigned in order, so expired ids are stored as ranges, and the id counter
+ * distinguishes an expired producer from one that never registered.
  */
 public final class ProducerExpiry {
   /** The time after which an idle producer expires. */

@@ -43,6 +43,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A redrive, a resend or a new queue can make an event a job after this check, so {@link
  * DataCommand.ExpireRecords} checks the unfinished jobs again.
+ *
+ * <p>The leader decides this, because only a record tells when a webhook's job was first due, and
+ * apply cannot read it.
  */
 final class RetentionHolds {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionHolds.class);

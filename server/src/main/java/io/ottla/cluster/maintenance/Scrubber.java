@@ -33,6 +33,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on a dedicated platform thread. Until that is started, another thread may call {@link
  * #step}.
+ *
+ * <p>The rate is 4 MiB/s per process, or more if a pass would take over five days. A step waits for
+ * up to 5 s while appends are queued.
  */
 public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);

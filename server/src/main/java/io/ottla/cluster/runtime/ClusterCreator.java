@@ -37,6 +37,10 @@ import org.slf4j.LoggerFactory;
  * <p>A creation is one durable command to the {@link ClusterRegistry}, which is validated and
  * submitted under the provisioning lock. The cluster's reconciler completes it, also after a
  * restart. Requests wait for that without a lock.
+ *
+ * <p>Creating a cluster waits up to five seconds to learn whether the bucket has a live backup of
+ * that name, and then proceeds. Cluster ids keep the objects apart in any case. The cluster {@code
+ * main} is created unasked only if the bucket has answered, and has nothing to restore.
  */
 public final class ClusterCreator {
   /** The name and log directory of the cluster that is created if none has been requested. */

@@ -5,6 +5,27 @@ import io.ottla.platform.memory.DecodingMemory;
 /**
  * The sizes of converting or parsing a key or value. A large one needs {@link DecodingMemory},
  * which its holder keeps for one conversion and about one filter. Stateless.
+ *
+ * <p>These limits apply:
+ *
+ * <ul>
+ *   <li>A result has at most 64 times the size of its input, plus 64 KiB. Otherwise the event is
+ *       returned as it is stored, with {@code decode_error}, and JSON that is published gets {@code
+ *       422}.
+ *   <li>A result of up to 64 KiB, from an input of up to 16 KiB, needs no reservation. Such results
+ *       are produced after the reader's last wait. Only a queue's scan, of which a data group has
+ *       one, waits with them.
+ *   <li>A larger result or published value reserves four times its largest possible result, and a
+ *       tree that a filter parses from more than 64 KiB reserves 10 MiB. Owners wait in turn.
+ *   <li>A queue's scan holds that memory for 50 ms and one more filter per owner. The owner's other
+ *       queues then detach, and a later pass converts the event again.
+ *   <li>If the first event of a response needs such a conversion, response memory is reserved
+ *       beforehand, up to three quarters of what other owners leave. The reader drops its batch,
+ *       and waits for up to 5 s.
+ *   <li>A batch that is decoded for the cache reserves four times its size, or else is decoded one
+ *       record at a time. The batches of the watchers that wake filtered readers may take a
+ *       thirty-second of the heap.
+ * </ul>
  */
 public final class ConversionLimits {
   /** What a conversion may yield for an input of any size, and without a reservation. */

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * value, partition and timestamp, each at most once.
  *
  * <p>For any other body, including an invalid one, the caller falls back to {@link ProduceParser},
- * which accepts a superset and reports errors. The fast path raises produce throughput by up to 14%
- * (docs/internals/performance.md). Each instance scans one body. Not thread-safe.
+ * which accepts a superset and reports errors. The fast path raises produce throughput by up to
+ * 14%. Each instance scans one body. Not thread-safe.
  */
 final class ProduceScanner {
   private static final byte[] TOPIC = Ascii.bytes("topic");

@@ -11,6 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Enforces an {@link AddressLimit} by counting concurrent connections or streams per client
  * address. IPv6 addresses are counted per subnet. Thread-safe.
+ *
+ * <p>An <em>address</em> is a single IPv4 address or an IPv6 {@code /64} network. With TLS, a
+ * connection above the limit is closed without a response, and so is one whose handshake exceeds
+ * {@code limits.request_timeout}.
  */
 public final class AddressQuotas {
   private final ErrorCode errorCode;

@@ -21,7 +21,27 @@ import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.jspecify.annotations.Nullable;
 
-/** Creates Jetty's HTTP/2 connections, with limits on what a client can make them hold. */
+/**
+ * Creates Jetty's HTTP/2 connections, with limits on what a client can make them hold.
+ *
+ * <h2>Limits</h2>
+ *
+ * <p>The budget allows for one request per connection. Each further concurrent request on an HTTP/2
+ * connection therefore counts as a connection: it gets {@code 429 too_many_connections} at the
+ * limit of its address or owner, before it is counted. At the total, a new connection or an owner's
+ * request evicts the oldest connection without an owner. If there is none, it is closed or gets
+ * {@code 503 overloaded}.
+ *
+ * <ul>
+ *   <li>A connection may have 128 concurrent requests. Further streams are refused.
+ *   <li>It is closed if it sends more than 256 resets, pings, settings and empty frames per second,
+ *       or an unfinished block of headers above 32 KiB. So it is if more than 512 frames arrive
+ *       during one blocked write, apart from the data of open streams.
+ *   <li>The client waits once handlers have not read 128 KiB of one request, or 512 KiB in total.
+ *       The frames of those bytes are reserved from the request pool for the connection's owner,
+ *       and a stream is reset if that fails.
+ * </ul>
+ */
 final class Http2Connections extends HTTP2ServerConnectionFactory {
   /** The concurrent requests per connection. RFC 9113, 6.5.2, recommends at least 100. */
   static final int MAX_STREAMS = 128;

@@ -46,6 +46,13 @@ import org.slf4j.LoggerFactory;
  *
  * Thread-safe. The lock guards {@code gaps}, {@code beforeDowntime}, {@code expectedSkewMs} and
  * writes of {@code origin}.
+ *
+ * <h2>Display</h2>
+ *
+ * <p>Some guarded times are converted for display, with the present difference between the clocks:
+ * when a member was last seen, when a transaction began, when a directory was quarantined, and the
+ * times of groups in the SQL catalog. So these shift after a suspension. The records of {@code
+ * __consumer_offsets} have true timestamps, and name their guarded times {@code *_guarded_ms}.
  */
 public final class GuardedClock implements InstantSource {
   private static final Logger LOG = LoggerFactory.getLogger(GuardedClock.class);

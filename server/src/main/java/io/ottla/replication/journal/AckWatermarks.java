@@ -25,6 +25,22 @@ import org.apache.ratis.server.protocol.TermIndex;
  *
  * <p>Thread-safe. Writes run on a dedicated thread that is never interrupted, so a slow checkpoint
  * cannot delay a vote.
+ *
+ * <ul>
+ *   <li>The file is written every 100 ms while its content changes, on clean shutdown, after a
+ *       rebuild, and immediately after a vote.
+ *   <li>At startup, all brokers in the process publish their watermarks before any of them
+ *       validates its replicas.
+ *   <li>A rebuild leaves a checkpoint without a journal. Such a checkpoint is trusted only if the
+ *       watermark has exactly its position.
+ *   <li>A missing watermark does not mark a replica as lost. Votes by or for that replica count
+ *       only while all members are present. It gets a watermark once it has been contacted by a
+ *       ready leader and has applied the committed entries.
+ * </ul>
+ *
+ * <p>Every tenth write is fsynced, as is every write that records a vote. The other writes use a
+ * separate slot in the file. No publish or vote waits for a write, and an idle broker writes
+ * nothing.
  */
 public final class AckWatermarks implements AutoCloseable {
   private static final int PERIODS_PER_SYNC = 10;

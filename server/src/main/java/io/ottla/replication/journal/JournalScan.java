@@ -24,6 +24,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Corruption at the very end, with no intact entry after it, is indistinguishable from a torn
  * tail. {@link AckWatermarks} detects that kind of loss.
+ *
+ * <p>Entries carry a random stamp that is chosen for each leader term, so an event whose payload
+ * resembles an entry does not make the journal look corrupt. A truncation that a power failure has
+ * interrupted is completed if later entries exist, and otherwise undone. Without that, the replica
+ * would be considered lost.
  */
 public final class JournalScan {
   /** Maximum size of a journal entry. */

@@ -17,6 +17,9 @@ import java.util.concurrent.locks.LockSupport;
  * <p>The surviving members stagger their elections to avoid a split vote. The member that follows
  * the failed leader in the member list goes first, and the others follow at intervals if there is
  * still no leader. A false positive costs an election but never loses an entry.
+ *
+ * <p>Once the new leader is ready, calls in flight to the old one get half a second to finish, or
+ * none if its broker no longer responds to heartbeats.
  */
 final class LeaderFailureDetector {
   /** Time allowed for one member's election before the next member starts its own. */

@@ -10,6 +10,15 @@ import org.jspecify.annotations.Nullable;
  * A group's proposals that have been appended to a journal but have no outcome yet, keyed by term
  * and index. All local replicas report their committed entries to this class, so a proposal gets
  * its outcome even if its leader fails. Thread-safe.
+ *
+ * <p>When the leader loses leadership or its broker stops, the proposal waits until any replica in
+ * the process applies an entry that decides it. A new leader has applied one by the time it is
+ * ready to serve. The outcome is unknown only if no replica resolves it within five seconds, or if
+ * no replica is left. While the original leader still responds, its result is used, because a read
+ * that follows the response goes to that leader.
+ *
+ * <p>A proposal was committed if the committed entry at its index has its term. It will never be
+ * committed if an entry of a later term is committed at or before that index.
  */
 public final class PendingProposals {
   private final ConcurrentNavigableMap<EntryId, Proposal> proposals = new ConcurrentSkipListMap<>();

@@ -20,6 +20,10 @@ import org.apache.ratis.server.protocol.TermIndex;
  *
  * <p>The selector only postpones elections, so it cannot compromise Raft's safety. If the best
  * candidate does not win within {@link #MAX_DEFERRED_TIMEOUTS}, all members may become candidates.
+ *
+ * <p>The best candidate is the member with the latest durable entry, or the preferred broker if
+ * that is level with it. An election waits for brokers that are starting. A pause counts as one
+ * timeout.
  */
 final class CandidateSelector {
   /** The number of election timeouts for which the members of a group defer to one candidate. */

@@ -37,6 +37,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe: the monitor guards the fields and is never held across I/O or a call to a
  * replica.
+ *
+ * <p>Only fsynced entries are compared, so a leader with a hung disk does not block an election.
+ * The query does not take the member's journal lock, which is held while the journal's queue is
+ * full. A hung disk therefore blocks only its own broker. At cluster startup, voting waits for at
+ * most 60 s until each starting broker has validated its replica or failed to start.
  */
 public final class VoteGuard {
   private static final Logger LOG = LoggerFactory.getLogger(VoteGuard.class);

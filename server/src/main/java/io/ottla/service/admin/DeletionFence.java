@@ -29,6 +29,8 @@ import java.util.concurrent.TimeUnit;
  * <p>Invariant: if the command has end offsets, they cover every event that was ever acknowledged,
  * and its counts cover every job. A healthy backup then has a restore point with all of them.
  * Neither an unavailable data group nor the bucket prevents the command.
+ *
+ * <p>It fences all data groups, since each can coordinate a transaction.
  */
 final class DeletionFence {
   /** Leaves enough of the fence's duration to commit the deletion. */

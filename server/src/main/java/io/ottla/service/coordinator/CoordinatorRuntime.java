@@ -55,6 +55,8 @@ import org.slf4j.LoggerFactory;
  * batches. A result is returned once its decision, and all decisions that it depends on, are
  * committed. Thread-safe.
  *
+ * <p>A batch has at most 512 KiB, or up to 3 MiB for the records of a single operation.
+ *
  * <h2>Invariants</h2>
  *
  * <ul>

@@ -21,6 +21,9 @@ import java.util.function.LongSupplier;
  * The events on which the consumers of one coordinator's groups have failed. They are kept only in
  * memory, because an error can quote its event. A new coordinator learns them from the next report.
  *
+ * <p>A data group keeps 256 reports of about 1 KiB, and evicts the oldest of the owner with the
+ * most. An error of more than 200 characters is rejected.
+ *
  * <h2>Invariants</h2>
  *
  * <ul>

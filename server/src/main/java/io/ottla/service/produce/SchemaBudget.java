@@ -19,6 +19,11 @@ import java.util.Set;
  * <p>Invariant: a final error depends only on the batch. An error that depends on the cache or on
  * the request's other batches is retriable. For that retry to succeed, the limit per batch counts
  * every parse that the sorted order needs with an empty cache.
+ *
+ * <p>A write may use 256 MiB of distinct schemas per batch, and 512 MiB of parsing per request.
+ * Reads have no such budget: a read or a listing of jobs ends early after it has parsed 32 MiB, and
+ * a queue's scan and a resend check their time limits after each event. Two submitted schemas are
+ * checked at a time, and a waiting request refers to parsed schemas only weakly.
  */
 public final class SchemaBudget {
   private static final long MAX_BATCH_BYTES = 256L << 20;

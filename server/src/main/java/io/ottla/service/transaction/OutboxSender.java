@@ -26,6 +26,8 @@ import java.util.concurrent.Future;
  *
  * <p>Invariant: a transaction part is sent together with all earlier parts that the participant has
  * not acknowledged. Parts are therefore never reordered, even if two leaders send concurrently.
+ *
+ * <p>Transactions wait on futures, because waiting on this monitor is expensive.
  */
 final class OutboxSender {
   private static final int MAX_BATCH_BYTES = 1 << 20;

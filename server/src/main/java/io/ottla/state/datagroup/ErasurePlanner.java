@@ -37,6 +37,8 @@ import java.util.function.ToIntFunction;
  * <p>Invariant: a step advances an erasure only over offsets that it has read, and removes all
  * records with its keys among them, including aborted ones. That holds for a step of a deposed
  * leader too, because committed records never reappear.
+ *
+ * <p>A step indexes at most 60,000 keys.
  */
 public final class ErasurePlanner {
   private static final int READ_BYTES = 1 << 20;

@@ -35,6 +35,21 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Until all groups have been restored, a directory with missing or corrupt metadata could belong
  * to any of them, so its name is unavailable to new partitions. If no group has adopted it by then,
  * {@link #quarantineUnowned} quarantines it instead of deleting it.
+ *
+ * <ul>
+ *   <li>{@code partition.metadata} has a checksum, because a group uses this file to decide which
+ *       directories to remove. A corrupt file is treated as missing: the directory is identified by
+ *       its name, and the file is rewritten from the checkpoint. An I/O error while reading the
+ *       file fails the broker instead.
+ *   <li>A directory with no identifiable owner is left in place until all groups have restored
+ *       their state. Until then, creating or dropping a partition uses a different name.
+ *       Directories that still belong to no group are then quarantined together in {@code
+ *       broker-k.quarantined-…-unknown-partitions}, like any other directory.
+ *   <li>A rebuild uses the source's directory name only if that name is free on this broker or
+ *       belongs to the same group. Otherwise it uses a name that includes the topic id. The name is
+ *       reserved until the copy is complete. The group's old directories on this broker are then
+ *       removed, whatever their names.
+ * </ul>
  */
 public final class PartitionDirectories {
   static final String DELETED_SUFFIX = ".deleted";

@@ -13,6 +13,9 @@ import java.util.stream.Stream;
  * RestoreRecord.State}. If one node commits a restore while another declares it interrupted,
  * exactly one of them therefore succeeds.
  *
+ * <p>The id of a restore is also that of its cluster, of its writer and of its staging directory.
+ * Only the progress is in memory, and the controller asks the restoring node for it.
+ *
  * @param records newest first, at most {@link #MAX_RECORDS}
  */
 public record RestoreLog(@JsonProperty("records") List<RestoreRecord> records) {

@@ -10,6 +10,20 @@ import io.ottla.security.authorization.Owner;
  * out of order within a window, and a streaming request may append several batches under one
  * sequence number. Immutable.
  *
+ * <p>On a mismatch, nothing is appended, and the result contains the partition's state. The server
+ * compares that state with <em>after</em>:
+ *
+ * <ul>
+ *   <li>If they are equal, the request is a retry and receives the original response.
+ *   <li>If the partition has a longer prefix of an upload, the lines of that prefix are skipped,
+ *       and only their checksum is compared.
+ *   <li>Otherwise the request fails with {@code 409 sequence_reused}.
+ * </ul>
+ *
+ * <p>Attempts may therefore split a body into different chunks, and may even run concurrently.
+ *
+ * <p>The token adds 63 bytes to the journal.
+ *
  * @param sequence the request's sequence number, which increases per producer
  * @param before the progress that the request must have reached in the partition for this batch to
  *     be appended

@@ -5,6 +5,13 @@ import java.util.List;
 /**
  * A step of the wall clock between two entries, and what it does to a queue. Immutable.
  *
+ * <p>The wall clock has stepped if the two times of consecutive entries advance differently by a
+ * second or more. A step back is at most the decrease of the wall-clock time, because the guarded
+ * time can jump at startup.
+ *
+ * <p>If the wall clock is wrong when a delay is accepted, so is its due time. The same holds for a
+ * job without a delay that had to line up behind an overdue one, and for a postponement by 0 ms.
+ *
  * <h2>Invariants</h2>
  *
  * <ul>

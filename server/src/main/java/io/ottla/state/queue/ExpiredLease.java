@@ -8,6 +8,9 @@ package io.ottla.state.queue;
  * still {@linkplain LateAcks acknowledge} the event, and the event may need {@linkplain
  * QueueState#suspects isolation}. Like a failure reason, it is given up when memory is short.
  *
+ * <p>A worker's name is hashed into its lease ids, so that a take can recognize its own worker's
+ * leases without further state.
+ *
  * @param takenAtMs the start of the lease's time limit, in epoch milliseconds; 0 if it had none
  */
 public record ExpiredLease(long id, long takenAtMs) {

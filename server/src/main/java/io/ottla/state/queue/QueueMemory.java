@@ -33,6 +33,9 @@ import java.util.function.ToLongFunction;
  * <p>No job is evicted. At the limit, all queues give up their job histories, outcomes and failure
  * reasons. Then the owner with the most excess leases gives up some, in its queue that has the
  * most. The dead letters of a {@linkplain QueueState#isLegacy legacy} state are evicted like those.
+ *
+ * <p>Consecutive failures reserve as much as scattered ones, because their retries can end
+ * differently. So do dead letters, which can then always be redriven.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */

@@ -9,6 +9,11 @@ import java.util.Arrays;
  * Operations on the ids of the takes that may have delivered a leased range. There are several if a
  * worker has retried its request, and together they count as one delivery. They are bare arrays to
  * save memory, and are never modified.
+ *
+ * <p>A server that does not deliver an event withdraws only its own take, and the lease ends with
+ * the last take. The random id also identifies a take or withdrawal that is applied twice. A range
+ * has at most eight ids. Further retries do not get it, so that its lease expires if no response
+ * reaches the worker.
  */
 final class TakeIds {
   /**

@@ -14,6 +14,10 @@ import java.util.Set;
  * outlive them. It therefore has the <i>commit number</i>, by which a retry is checked.
  * Thread-safe; only the apply thread modifies it.
  *
+ * <p>A restore of a topic, or the decision to give up damaged events, tells all coordinators before
+ * it takes effect. Unclean recoveries are recorded outside the groups, and a coordinator applies
+ * them before its next decision.
+ *
  * <h2>Invariants</h2>
  *
  * <ul>

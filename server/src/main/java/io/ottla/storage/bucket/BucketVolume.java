@@ -15,6 +15,13 @@ import java.util.regex.Pattern;
  * Looks for signs that the directory of a bucket is an empty mount point. Immutable. Its methods
  * block while a network mount is unresponsive.
  *
+ * <p>{@code ottla backup init} needs force if {@code /etc/fstab} names a mount above the directory
+ * that is absent, or if the directory lacks the backup of a cluster that has had one. A directory
+ * on the root file system or on the device of the data may be intended, and only gets a warning.
+ *
+ * <p>S3 needs no marker: a missing bucket is an error there, and objects under a wrong prefix are
+ * still not on the server's disk.
+ *
  * @param directory an absolute path, which need not exist
  * @param root the directory with {@code etc} and {@code proc}
  */

@@ -27,6 +27,15 @@ import java.util.Optional;
  * local again, so that they can be erased or compacted. It proceeds from the end of a segment, and
  * turns each part into a segment of its own. The log is therefore complete after every step.
  *
+ * <p>For a recall, the leader downloads the last 2 MiB of an offloaded segment, and replicates them
+ * in {@code RecallBatches}. Each part becomes a local segment, and the offloaded one gets shorter.
+ * Every step leaves a complete log, which a checkpoint can describe and a new leader can continue.
+ * Compaction needs this only if offloading raced with the change of the cleanup policy, which is
+ * otherwise rejected. An offload and a recall name the rewrite count of their segment, so a late
+ * one cannot undo an erasure.
+ *
+ * <p>An erasure by key recalls only the segments that have a key, and merges their parts again.
+ *
  * <h2>Invariants</h2>
  *
  * <ul>

@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Only {@link #erase} changes the log. {@link #start} and {@link #advance} do its work in
  * advance, in short steps, and a replica that has missed them obtains the same files. Offloaded
  * segments must be {@linkplain LogTiering#recall recalled} first.
+ *
+ * <p>A segment has up to 1 GiB, so {@code ContinueErasure} entries build the copy in steps of a few
+ * MiB, and {@code EraseRecords} installs it. The copy is not replicated state: a replica that has
+ * lost it builds it during that last entry. The watchdog counts its growth as progress.
  */
 public final class SegmentEraser {
   private final PartitionLog log;

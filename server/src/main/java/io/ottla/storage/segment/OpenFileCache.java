@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A file in use is never closed, so the limit may be exceeded temporarily. The monitor guards
  * {@link #openHandles} and the state of every {@link Handle}. No I/O is done while it is held.
+ *
+ * <p>The limit is the broker's budget of file descriptors, and at most 1,000.
  */
 public final class OpenFileCache {
   /**

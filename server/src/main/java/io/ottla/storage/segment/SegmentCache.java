@@ -28,6 +28,12 @@ import org.slf4j.LoggerFactory;
  * An LRU cache on disk for chunks of offloaded segments, shared by all clusters of a process.
  * Thread-safe.
  *
+ * <p>A read waits for at most three seconds, and not at all once the bucket has been unresponsive
+ * for that long. A Kafka fetch returns the partitions that are ready. Chunks have 2 MiB, with three
+ * read ahead, which hides more latency than one larger chunk and wastes less on a lookup. The
+ * scanner of filtered queues never waits for a download, because one thread serves all queues of a
+ * data group.
+ *
  * <h2>On disk</h2>
  *
  * One numbered file per chunk. An object's trailer is a chunk of its own. Nothing is fsynced, and

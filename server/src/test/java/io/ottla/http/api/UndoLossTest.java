@@ -31,6 +31,9 @@ import tools.jackson.databind.JsonNode;
 /**
  * Undoes deletions with a continuous backup, whose interval never elapses. In requests, {@code '}
  * stands for a double quote and {@code $} for the name of the test's topic and queue.
+ *
+ * <p>With a healthy backup, every acknowledged event returns. Otherwise the loss is counted, or
+ * reported as unknown.
  */
 @Tag("merge")
 class UndoLossTest {

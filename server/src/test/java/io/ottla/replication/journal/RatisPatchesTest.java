@@ -64,6 +64,9 @@ class RatisPatchesTest {
         .contains("PureJavaCrc32C");
   }
 
+  /**
+   * The apply thread can therefore miss a commit for 100 ms. That costs latency, but not safety.
+   */
   @Test
   @ExtendWith(UnpatchedRatis.class)
   void unpatchedSignalIsLostIfNobodyWaitsYet() throws InterruptedException {
@@ -141,6 +144,10 @@ class RatisPatchesTest {
     }
   }
 
+  /**
+   * {@code SegmentedRaftLog.close} holds the write lock while it joins the eviction thread, which
+   * waits for that lock. It should close that thread first.
+   */
   @Test
   @ExtendWith(UnpatchedRatis.class)
   void unpatchedJournalDeadlocksIfClosedDuringCacheEviction(@TempDir Path directory)

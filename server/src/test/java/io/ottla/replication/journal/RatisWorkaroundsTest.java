@@ -26,6 +26,11 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock(BareReplica.THREAD_NAMES)
 @Tag("merge")
 class RatisWorkaroundsTest {
+  /**
+   * {@code SegmentedRaftLog.appendImpl} finds the entry in its cache, and replies at once. It
+   * should wait until the flush index has reached that entry. The test disables {@code
+   * raft.server.log.append-entries.compose.enabled}, and does not cover the default setting.
+   */
   @Test
   void resentEntryIsAckedBeforeItsFsync(@TempDir Path directory) throws Exception {
     var flush = new RatisAssumptionsTest.BlockedFlush();
@@ -43,6 +48,11 @@ class RatisWorkaroundsTest {
     }
   }
 
+  /**
+   * Without a previous entry, {@code ServerImplUtils.effectiveCommitIndex} uses {@code
+   * LEAST_VALID_LOG_INDEX}, which is 0. It should use {@code INVALID_LOG_INDEX}, and commit
+   * nothing.
+   */
   @Test
   void heartbeatWithoutPreviousEntryCommitsAnotherLeadersEntry(@TempDir Path directory)
       throws Exception {
@@ -55,6 +65,11 @@ class RatisWorkaroundsTest {
     }
   }
 
+  /**
+   * A power failure can therefore undo the rename of {@code raft-meta}, so that the server votes
+   * twice in one term, or lose a new segment. The test records the fsyncs, and does not simulate
+   * the power failure.
+   */
   @Test
   void entriesAndVotesAreFsyncedButDirectoriesAndTruncationsAreNot(@TempDir Path directory)
       throws Exception {

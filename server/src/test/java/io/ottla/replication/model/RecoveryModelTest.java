@@ -19,6 +19,14 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  *
  * <p>To override the bounds of all tests, pass for example {@code -Dottla.model.terms=3
  * -Dottla.model.entries=3 -Dottla.model.lost=2}. Such a run takes minutes and several GB of heap.
+ *
+ * <p>Three of the rules are redundant in the model: the source closes its links to the lost
+ * replica; a replica that lost its vote waits for all other members' terms; and it then votes for
+ * itself. They are kept because they are cheap and the model is simpler than the implementation.
+ *
+ * <p>The model covers three replicas, three terms, journals of two or three entries, and one
+ * failure: a lost disk, a lost journal with the vote intact, or a node replacement. Messages can be
+ * delayed or lost, and processes can crash at any step.
  */
 @Execution(ExecutionMode.SAME_THREAD) // each test needs 100 MB of heap
 @Tag("soak")

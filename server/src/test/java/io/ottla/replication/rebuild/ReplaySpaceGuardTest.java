@@ -21,6 +21,10 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks that a replica is rebuilt if its replay would fill the disk with records that later
+ * entries delete.
+ */
 class ReplaySpaceGuardTest {
   private static final long RESERVE_BYTES = 100;
 

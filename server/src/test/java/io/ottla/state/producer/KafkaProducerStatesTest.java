@@ -24,6 +24,10 @@ import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks that no batch is appended before its predecessor, and that a duplicate returns its
+ * original offset.
+ */
 class KafkaProducerStatesTest {
   private static final int MAX_SEQUENCE = Integer.MAX_VALUE;
 

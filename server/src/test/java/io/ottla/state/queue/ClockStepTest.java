@@ -18,6 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Checks that a step of the wall clock neither ends nor prolongs a lease, and makes no job run
+ * early.
+ */
 class ClockStepTest {
   private static final long HOUR_MS = 3_600_000;
   private static final long NO_LIMIT = 1L << 30;

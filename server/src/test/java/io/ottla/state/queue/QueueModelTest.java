@@ -21,6 +21,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Checks that no event is redelivered while it is leased or after it was accepted, and that none is
+ * lost without being counted. Failed and scheduled events, and other queues, never block a due
+ * event of an unordered queue.
+ */
 class QueueModelTest {
   @Test
   @Tag("merge")

@@ -25,6 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Checks that a resend never doubles an unfinished job, and that a range leaves out cancelled ones.
+ */
 class ResendTest {
   private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 3);
   private static final QueueRules RULES = new QueueRules(1000, RetryPolicy.DEFAULT, false, 0);

@@ -10,6 +10,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks that a worker reaches every partition of its queue, and that a retry gets the same job.
+ */
 class TakeAfterAckTest {
   private static final long LEASE = 99;
   private static final Ack ACCEPT = new Ack(AckType.ACCEPT, 1, 0, 1);

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Checks that a take which fails on the server does not end the lease of its retry. */
 class TakeWithdrawalTest {
   private static final long LEASE = 99;
 

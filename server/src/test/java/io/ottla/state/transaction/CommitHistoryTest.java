@@ -18,6 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Checks that a retry is not acknowledged as a duplicate of events that a recovery or restore has
+ * lost.
+ */
 class CommitHistoryTest {
   private static final List<String> TOPICS = List.of("a", "b", "c");
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Checks that the log of webhook attempts stays within its bounds. */
 class AttemptTableTest {
   private static final UUID TOPIC = new UUID(1, 2);
   private static final long LIMIT_BYTES = 20_000;

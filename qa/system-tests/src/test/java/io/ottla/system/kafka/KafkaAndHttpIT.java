@@ -37,6 +37,9 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Verifies that Kafka Java clients and HTTP clients can use the same topics and consumer groups.
+ *
+ * <p>Keys, values, headers and timestamps are identical over both protocols, up to 3 MiB, and a key
+ * maps to the same partition in both.
  */
 @Tag("merge")
 class KafkaAndHttpIT {

@@ -39,6 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests groups of Kafka Java consumers whose members join, leave and time out. Use {@code
  * -Dottla.rounds=200} for more membership changes.
+ *
+ * <p>No partition ever has two owners, and no record is skipped.
  */
 @Tag("merge")
 class KafkaGroupsIT {

@@ -13,7 +13,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Performs a rolling restart of the brokers while a Kafka producer is sending. */
+/**
+ * Performs a rolling restart of the brokers while a Kafka producer is sending.
+ *
+ * <p>No record may fail.
+ */
 @Tag("soak")
 class KafkaRollingRestartIT {
   private static final String TOPIC = "numbers";

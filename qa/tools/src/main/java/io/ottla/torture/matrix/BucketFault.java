@@ -16,7 +16,7 @@ enum BucketFault implements Fault {
     this.nodeOperation = nodeOperation;
   }
 
-  /** Returns the operations that it is crossed with. docs/internals/torture.md has the reasons. */
+  /** Returns the operations that it is crossed with. The package description has the reasons. */
   List<Operation> operations() {
     return List.of(Operation.BACKUP, Operation.RESTORE, nodeOperation);
   }

@@ -13,6 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>All archives of a process share two pools, each a quarter of the heap. A read reserves from
  * the first before it downloads, and may wait. An operation reserves from the second for what it
  * keeps from one read to the next, and never waits. So there is no deadlock.
+ *
+ * <p>These pools keep damaged or forged objects from exhausting the heap.
  */
 public final class ArchiveMemory implements AutoCloseable {
   /** A document of up to this size needs no pool, so a full one does not stop ordinary backups. */

@@ -17,6 +17,17 @@ import java.util.regex.Pattern;
  * <p>Expiry shows only that the holder may have stopped. The lease protects the holder's segments
  * until it is deleted, by the deletion of that cluster or by an operator who retires it.
  *
+ * <p>The offloader's first request for a snapshot makes the cluster a holder, for good. Segments
+ * are offloaded only from a restore point that was created after the lease, so every later writer
+ * finds it. A restored cluster is a holder if the restored metadata had one. A rewound cluster
+ * keeps the holder id of the one that it replaces.
+ *
+ * <p>The generation is raised before each restore point with a new snapshot, so it covers all that
+ * its holder can offload.
+ *
+ * <p>A fenced cluster renews a lease of its own kind. That shows that it still runs, and
+ * distinguishes it from a clone that has the same id.
+ *
  * @param holder identifies the cluster. A restore changes it, and so does a start in another
  *     location
  * @param generation the holder's offloaded segments have at most this generation

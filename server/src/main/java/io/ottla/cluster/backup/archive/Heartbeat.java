@@ -14,6 +14,16 @@ import java.util.regex.Pattern;
  * heartbeat/<writer>-<expiresAtMs>
  * }</pre>
  *
+ * <p>The coordinator replaces it once a minute, after checking that the newest restore point is
+ * still its own. A clean stop lets it expire at once. An idle cluster without a lease thus makes
+ * four requests a minute, and notices a take-over within that time.
+ *
+ * <p>The heartbeat says who wrote a corrupt restore point. A coordinator writes one before its
+ * first restore point, and a restore right after it. If the cluster knows its writer, the newest
+ * restore point is its own. It then continues from snapshots, and still compares its journals with
+ * the last intact cut. A restore or a clone leaves an unknown id, which fences the cluster as its
+ * restore point would have.
+ *
  * @param writer see {@link RestorePoint#writer}
  * @param expiresAtMs by the writer's wall clock, in epoch milliseconds
  */

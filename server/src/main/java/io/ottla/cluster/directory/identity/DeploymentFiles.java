@@ -36,6 +36,12 @@ import org.slf4j.LoggerFactory;
  * <p>Only this file records the numbers of deleted clusters, whose producer and consumer ids
  * clients may still use. If it is lost, or older than a cluster, numbering therefore continues
  * after a gap.
+ *
+ * <p>The gap is random, from 10,000 to 20,000. An exact record would need a write to every
+ * cluster's files at each creation. Two cases leave no evidence of the deleted clusters, and so
+ * reuse their numbers. Data directories without the file and without clusters are a new deployment,
+ * whose numbers start at 0. And if all copies are replaced by an older one, and every cluster
+ * created since was deleted, the directories look as they did before those creations.
  */
 public final class DeploymentFiles {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentFiles.class);

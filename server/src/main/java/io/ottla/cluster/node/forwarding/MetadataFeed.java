@@ -34,6 +34,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: metadata that a recovery has rolled back is neither confirmed, propagated nor
  * changed by other nodes until it is reconciled with the data groups.
+ *
+ * <p>Its cache is bounded by total size, so that a large schema does not make nodes fetch the
+ * entire view.
  */
 final class MetadataFeed extends LeaderService {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);

@@ -15,6 +15,11 @@ import java.util.function.Supplier;
 /**
  * A clock that reads the median of the nodes' wall clocks, so that one wrong clock neither moves a
  * job nor expires data. With an even number of clocks, it uses the lower median. Thread-safe.
+ *
+ * <p>A peer's time is known only to within a round trip, so the value closest to the local clock is
+ * used. After a step of the local clock, a publish waits for the next heartbeats, because the node
+ * may have been suspended. A node whose clock is more than ten seconds from the median is reported
+ * ({@code WrongClocks}).
  */
 final class QuorumClock implements TimeSource {
   private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A single survivor is no majority. It first starts an epoch without a quorum, whose only
  * purpose is to replace the lost nodes with new ones. They then take part in a regular recovery.
+ *
+ * <p>Epoch e starts at term and index e × 10¹², so views and assignments keep increasing. Raft
+ * links connect only nodes of the same epoch.
  */
 public final class QuorumRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumRecovery.class);

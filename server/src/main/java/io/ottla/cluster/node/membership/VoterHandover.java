@@ -31,6 +31,29 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the thread of {@link ControllerQuorum}, except for the request handler. The target
  * copies on a separate thread, so that an unresponsive source does not delay new views.
+ *
+ * <p>A move has these steps:
+ *
+ * <ol>
+ *   <li>If the other two voters are in sync, the controller commits {@code BeginVoterMove}. If it
+ *       is the source itself, it first transfers leadership.
+ *   <li>The source fsyncs that view, stops the voter, and serves its directory.
+ *   <li>The target copies the directory, fsyncs it, and renames it into place.
+ *   <li>At the target's request, the source <em>releases</em> its directory: it renames it durably,
+ *       so that it is never copied again.
+ *   <li>The target starts the voter.
+ *   <li>The controller commits {@code FinishVoterMove} once the voter is in sync.
+ *   <li>The source deletes its directory once all three voters are in sync.
+ * </ol>
+ *
+ * <p>If the source is lost, the other two voters commit {@code FinishVoterMove} after ten seconds.
+ * The target uses its copy, or rebuilds the voter if step 3 is incomplete. If the target is lost,
+ * or they have waited for 30 seconds, they commit {@code ReturnVoter}, which fences the target.
+ *
+ * <p>A voter that returns to its source resumes with its directory, unless step 4 has released it:
+ * until then, the target cannot have voted. The return stays in the topology as a move from the
+ * source to itself, so the source may restart or skip views. It proves that the voter ran nowhere
+ * else.
  */
 final class VoterHandover {
   private static final Logger LOG = LoggerFactory.getLogger(VoterHandover.class);

@@ -41,6 +41,24 @@ import org.slf4j.LoggerFactory;
  * current and the cluster rejects commands, so no id is allocated and no partition is dropped. All
  * steps before that mark can be repeated after a crash. They are submitted in one term of a local
  * leader, so none can follow another leader's mark.
+ *
+ * <h2>Recovery of a cell</h2>
+ *
+ * <ol>
+ *   <li>Any node commits {@code RecoverCell}, which gives the lost brokers new assignments, and so
+ *       fences their directories.
+ *   <li>The target writes a directory with an empty replica of each group that has no majority. It
+ *       starts 10,000 terms after the survivor.
+ *   <li>The target submits {@code MarkBootstrapped}, and only then starts the broker. From then on,
+ *       a missing directory is rebuilt.
+ *   <li>The survivor is elected, and the empty replica catches up.
+ *   <li>If the metadata group was among them, this class reconciles it with the data groups.
+ * </ol>
+ *
+ * <p>{@code MarkRecovery} adds 10¹² to the view's index, before and after step 5, so the recovered
+ * view supersedes all cached ones. Until the second mark, the leader neither confirms nor
+ * propagates its view. Other cells keep serving with the one that they have, and drop no partition.
+ * Caches of events are keyed by {@code ServingCluster.historyId}, which each recovery changes.
  */
 final class MetadataRecovery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataRecovery.class);

@@ -37,6 +37,9 @@ import org.slf4j.LoggerFactory;
  * Batches concurrent appends to one data group into proposals (group commit). A proposal is one
  * Raft entry, and at most one is in flight. Thread-safe.
  *
+ * <p>{@code /health/ready} reports a data group whose proposal takes more than ten seconds, or
+ * whose sender thread has terminated.
+ *
  * <h2>Invariants</h2>
  *
  * An append is first queued, then in flight, then completed. It can be withdrawn only while queued.

@@ -27,6 +27,9 @@ import org.eclipse.jetty.util.Callback;
  *
  * <p>Writes block while the client is slow to read, and throw {@link CloseConnectionException} if
  * it has disconnected. A response that was not written to its end is aborted.
+ *
+ * <p>A body above 8 KiB needs a reservation. Without the memory, the response is replaced by {@code
+ * 503 overloaded}, which states the original status if the request may have changed something.
  */
 public final class ReplyWriter {
   /**

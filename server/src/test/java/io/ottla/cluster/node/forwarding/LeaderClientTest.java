@@ -41,6 +41,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests proposal forwarding through a proxy that closes the connection at each byte position in
  * turn.
+ *
+ * <p>A proposal is sent once. After its first byte is sent, a failure has an unknown outcome.
  */
 class LeaderClientTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

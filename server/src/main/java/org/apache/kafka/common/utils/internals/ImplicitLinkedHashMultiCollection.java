@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * collide. Clients choose the keys. Here, adding takes constant time, and a lookup takes linear
  * time. So a handler must not call {@link #find} for each element of a request.
  *
+ * <p>The server's jar must therefore precede Kafka's on the class path. {@code
+ * ReleasedKeyedCollectionTest} fails once the replacement is no longer needed.
+ *
  * @param <E> the generated class of the elements
  */
 public class ImplicitLinkedHashMultiCollection<E extends ImplicitLinkedHashCollection.Element>
