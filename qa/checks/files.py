@@ -31,7 +31,8 @@ def output_of(*command: str) -> str:
 
 
 def query(sql: str) -> list[Row]:
-    return json.loads(output_of("duckdb", "-json", "-c", sql))
+    rows: list[Row] = json.loads(output_of("duckdb", "-json", "-c", sql))
+    return rows
 
 
 def expect(expected: object, actual: object, subject: str) -> None:

@@ -43,6 +43,28 @@ install_npm() {
   mark_current "$directory" "${@:2}"
 }
 
+# install_environment NAME FILE: installs a conda environment file in target/NAME, unless it is there.
+install_environment() {
+  local directory=$PWD/target/$1 origin
+  origin=$(cksum <"$2")
+  ! is_current "$directory" "$origin" || return 0
+  command -v micromamba >/dev/null || skip "this check needs micromamba, to install $2"
+  rm -rf "$directory"
+  micromamba create -q -y -p "$directory" --file "$2" || skip "could not install $2"
+  mark_current "$directory" "$origin"
+}
+
+# install_locked NAME SOURCE: installs the npm packages that the lock file in the directory SOURCE names in target/NAME, unless they are there.
+install_locked() {
+  local directory=$PWD/target/$1 origin
+  origin=$(cat "$2"/package{,-lock}.json | cksum)
+  ! is_current "$directory" "$origin" || return 0
+  mkdir -p "$directory"
+  cp "$2"/package{,-lock}.json "$directory"
+  npm ci --silent --no-audit --no-fund --prefix "$directory" || skip "could not install the packages of $2 with npm"
+  mark_current "$directory" "$origin"
+}
+
 # install_jars NAME GROUP:ARTIFACT:VERSION...: copies jars to target/NAME, without their dependencies, unless they are there.
 install_jars() {
   local directory=$PWD/target/$1 artifact

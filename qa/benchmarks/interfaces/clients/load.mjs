@@ -9,7 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const [library, mode, topic, file] = process.argv.slice(2);
 const [concurrency, total] = process.argv.slice(6).map(Number);
-const require = createRequire(`${process.env.NODE_PEERS}/`);
+// The peers are installed only for a run, so they have no types here.
+const requireLibrary = createRequire(`${process.env.NODE_PEERS}/`);
 const text = readFileSync(file, 'utf8').trimEnd();
 const values = text.split('\n').map((line) => JSON.parse(line));
 const group = crypto.randomUUID();
@@ -18,10 +19,15 @@ let count = 0;
 let reportAtMs = 0;
 
 const nextValue = () => values[sent++ % values.length];
+/** @type {<T>(length: number, make: (index: number) => T) => T[]} */
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
 const untilKilled = () => sleep(600_000);
 
-// Reports without a timer, which a loop of promises may not let run.
+/**
+ * Reports without a timer, which a loop of promises may not let run.
+ *
+ * @param {number} number
+ */
 function addToCount(number) {
   count += number;
   const isSkipped = number === 1 && count > 1000 && count % 16 !== 0;
@@ -30,11 +36,13 @@ function addToCount(number) {
   console.log(String(count));
 }
 
+/** @param {unknown} value */
 function use(value) {
   if (mode === 'print') console.log(String(value));
   else addToCount(1);
 }
 
+/** @param {(caller: number) => Promise<unknown>} step */
 function repeat(step, callers = concurrency) {
   const hasMore = () => sent < total;
   return Promise.all(
@@ -45,8 +53,9 @@ function repeat(step, callers = concurrency) {
 }
 
 async function ottlaLoad() {
-  const { Ottla } = require(`${process.env.CLIENTS}/node/ottla.js`);
-  const ottla = new Ottla(process.env.OTTLA_URL);
+  /** @type {typeof import('../../../../clients/node/ottla.js')} */
+  const { Ottla } = requireLibrary(`${process.env.CLIENTS}/node/ottla.js`);
+  const ottla = new Ottla(String(process.env.OTTLA_URL));
   const nextEvent = mode.endsWith('-ids') ? () => ({ id: `e${sent}`, value: nextValue() }) : () => ({ value: nextValue() });
   switch (mode.replace('-ids', '')) {
     case 'produce': {
@@ -93,24 +102,31 @@ function countServerSentEvents() {
   );
 }
 
+/**
+ * @template {{ connect(): Promise<void> }} T
+ * @param {T} client
+ */
 async function connected(client) {
   await client.connect();
   return client;
 }
 
 async function kafkajsLoad() {
-  const { Kafka, logLevel } = require('kafkajs');
+  const { Kafka, logLevel } = requireLibrary('kafkajs');
   const kafka = new Kafka({ brokers: [process.env.KAFKA], logLevel: logLevel.NOTHING });
   const nextMessage = () => ({ value: JSON.stringify(nextValue()) });
   if (['consume', 'batches', 'print'].includes(mode)) {
     const consumer = await connected(kafka.consumer({ groupId: group }));
     await consumer.subscribe({ topic, fromBeginning: true });
+    /** @param {{ message: { value: string } }} payload */
     const eachMessage = async ({ message }) => use(JSON.parse(message.value));
+    /** @param {{ batch: { messages: { value: string }[] } }} payload */
     const eachBatch = async ({ batch }) => batch.messages.forEach((message) => use(JSON.parse(message.value)));
     await consumer.run(mode === 'batches' ? { eachBatch } : { eachMessage });
     return untilKilled();
   }
   if (mode === 'transact') {
+    /** @param {number} caller */
     const options = (caller) => ({ transactionalId: `${group}-${caller}`, idempotent: true, maxInFlightRequests: 1 });
     const producers = await Promise.all(times(concurrency, (caller) => connected(kafka.producer(options(caller)))));
     return repeat(async (caller) => {
@@ -125,21 +141,24 @@ async function kafkajsLoad() {
   return repeat(() => producer.send({ topic, messages: times(batchEvents, nextMessage) }), mode === 'produce' ? 3 : concurrency);
 }
 
+/** @param {(batch: unknown[]) => Promise<unknown>} add */
 async function addJobs(add) {
   for (let added = 0; added < total; added += 1000) await add(times(Math.min(1000, total - added), nextValue));
 }
 
 async function bullmqLoad() {
-  const { Queue, Worker } = require('bullmq');
+  const { Queue, Worker } = requireLibrary('bullmq');
   const connection = { host: '127.0.0.1', port: Number(process.env.PEER_PORT) };
   const queue = new Queue(topic, { connection });
   await addJobs((batch) => queue.addBulk(batch.map((data) => ({ name: 'job', data, opts: { removeOnComplete: true } }))));
-  await new Worker(topic, async (job) => use(job.data), { connection, concurrency, autorun: false }).run();
+  /** @param {{ data: unknown }} job */
+  const handle = async (job) => use(job.data);
+  await new Worker(topic, handle, { connection, concurrency, autorun: false }).run();
 }
 
 // Its own workers pause between polls, so this fetches and completes one job at a time without them.
 async function pgBossLoad() {
-  const { PgBoss } = require('pg-boss');
+  const { PgBoss } = requireLibrary('pg-boss');
   const boss = new PgBoss(`postgres://bench@127.0.0.1:${process.env.PEER_PORT}/postgres`);
   await boss.start();
   await boss.createQueue(topic);
@@ -151,5 +170,7 @@ async function pgBossLoad() {
   await Promise.all(times(concurrency, work));
 }
 
-await { node: ottlaLoad, kafkajs: kafkajsLoad, bullmq: bullmqLoad, 'pg-boss': pgBossLoad }[library]();
+/** @type {Record<string, () => Promise<unknown>>} */
+const loads = { node: ottlaLoad, kafkajs: kafkajsLoad, bullmq: bullmqLoad, 'pg-boss': pgBossLoad };
+await loads[library]();
 process.exit();
