@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Reads and updates the results of the soak's steps. .ci/soak and .ci/release source this file after steps.sh.
 
-record=qa/checks/soak-results.tsv
+# Git ignores the record. It is not in target, because it must outlast `mvn clean`.
+record=.ci/soak-results.tsv
 
 # The record, by step: the time, commit and duration of its last pass, and the result and commit of its last run.
 declare -A passed_at passed_commit passed_seconds last_result last_commit
@@ -42,7 +43,7 @@ record_result() {
 }
 
 has_changes() {
-  [[ -n $(git status --porcelain -- . ":!$record") ]]
+  [[ -n $(git status --porcelain) ]]
 }
 
 commit=$(git rev-parse --short=12 HEAD)

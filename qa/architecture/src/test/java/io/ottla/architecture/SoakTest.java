@@ -35,10 +35,10 @@ class SoakTest {
   @BeforeEach
   void createRepository() throws Exception {
     Path root = SourceTree.read().root();
-    for (String script : List.of(".ci/soak", "qa/checks/steps.sh", "qa/checks/record.sh")) {
+    for (String script :
+        List.of(".ci/soak", ".gitignore", "qa/checks/steps.sh", "qa/checks/record.sh")) {
       write(script, Files.readString(root.resolve(script)));
     }
-    write(".gitignore", "target/");
     write("ottla", "find_jdk() { echo jdk; }");
     write("qa/checks/build", "#!/bin/sh");
     write(
@@ -64,12 +64,13 @@ class SoakTest {
         .containsPattern("(?m)^a +20\\S+ +" + commit + " +\\d+ +passed")
         .containsPattern("(?m)^b +- +- +- +skipped")
         .containsPattern("(?m)^c +- +- +- +failed");
+    assertThat(run("git status --porcelain").output()).as("changes to the checkout").isEmpty();
   }
 
   @Test
   void runsTheOldestStepFirst() throws Exception {
     write(
-        "qa/checks/soak-results.tsv",
+        ".ci/soak-results.tsv",
         """
         header
         a\t2026-12-31T00:00:00Z\t1111\t5\tpassed\t1111
