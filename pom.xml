@@ -69,6 +69,7 @@
     <snakeyaml.version>2.7</snakeyaml.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
+    <!-- 4.0.2 lacks the bindings that the tests use. -->
     <cloudevents.version>4.0.1</cloudevents.version>
     <awaitility.version>4.4.1</awaitility.version>
     <!-- Only qa/checks/fuzz uses Jazzer. -->

@@ -13,6 +13,15 @@ updates:
     cooldown: {default-days: 7}
     groups:
       actions: {update-types: [minor, patch]}
+  - package-ecosystem: npm
+    directory: /build/linters
+    schedule: {interval: weekly}
+    cooldown: {default-days: 7}
+  - package-ecosystem: docker-compose
+    directory: /distribution/docker
+    schedule: {interval: weekly}
+    cooldown: {default-days: 7}
+    ignore: [{dependency-name: ottla}]
   - package-ecosystem: docker
     directory: /distribution/docker
     schedule: {interval: weekly}

@@ -13,16 +13,17 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     # Network namespaces and small file systems need a privileged root.
+    # The checks of third-party clients expect the versions in Debian 12, which is also the oldest system for the packages.
     container: {image: "buildpack-deps:bookworm", options: --privileged --init}
     steps:
       # The upgrade test builds an earlier commit.
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false, fetch-depth: 0}
       - uses: ./.github/actions/debian
       - name: Compare the versions with the tag
         run: distribution/release "${GITHUB_REF_NAME#v}" --check
       - run: .ci/release
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: failure()
         with: {name: release-gate, path: target/release-gate}
 
@@ -36,7 +37,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: ./.github/actions/tools
       - name: Install Python's build tools

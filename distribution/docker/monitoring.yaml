@@ -17,7 +17,7 @@ services:
     volumes: ["data:/var/lib/ottla", "certs:/var/lib/ottla-certs:ro", "access:/access"]
 
   prometheus:
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.17.0
     depends_on:
       prometheus-access:
         condition: service_completed_successfully
@@ -32,7 +32,7 @@ services:
     restart: unless-stopped
 
   grafana:
-    image: grafana/grafana:12.1.0
+    image: grafana/grafana:13.3.1
     depends_on: [prometheus]
     environment:
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:?choose a password for the user admin of Grafana}

@@ -10,5 +10,5 @@ runs:
         apt-get update -q
         apt-get install -q -y --no-install-recommends maven procps
     - uses: ./.github/actions/tools
-    - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+    - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
       with: {init-shell: none}

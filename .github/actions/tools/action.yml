@@ -9,9 +9,9 @@ inputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+    - uses: actions/setup-java@d1374f8ac74474200d16ef8ecee22c7ae7a51880 # v6.3.0
       with: {distribution: temurin, java-version: "25", check-latest: true, cache: "${{ inputs.cache }}"}
-    - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+    - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
       with: {node-version: "26"}
     - shell: bash
       run: |

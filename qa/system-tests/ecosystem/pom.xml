@@ -11,6 +11,7 @@
   <version>1</version>
   <packaging>pom</packaging>
 
+  <!-- slf4j-simple must match the version 1.7 of the API that Kafka and Flink bring. -->
   <profiles>
     <profile>
       <id>connect</id>
@@ -41,6 +42,7 @@
     </profile>
     <profile>
       <id>flink</id>
+      <!-- The Kafka connector has no release for Flink 2.3. -->
       <dependencies>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-clients</artifactId><version>2.2.1</version></dependency>
         <dependency><groupId>org.apache.flink</groupId><artifactId>flink-streaming-java</artifactId><version>2.2.1</version></dependency>
