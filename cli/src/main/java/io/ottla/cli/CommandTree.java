@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Builds the picocli command hierarchy.
@@ -101,9 +102,11 @@ final class CommandTree {
 
   /**
    * Builds the root command. If the first argument names a command, only that command is
-   * registered, because introspecting all of them would take half of the run time.
+   * registered, because introspecting all of them would take half of the run time. So it is with
+   * the second argument and a subcommand.
    */
-  static CommandLine build(Console console, String firstArgument) {
+  static CommandLine build(Console console, String... arguments) {
+    String firstArgument = arguments.length > 0 ? arguments[0] : "";
     CommandLine root = new CommandLine(new OttlaCommand());
     boolean isRootHelp = firstArgument.equals("--help") || firstArgument.equals("-h");
     if (isRootHelp) {
@@ -114,7 +117,11 @@ final class CommandTree {
     }
     for (String name :
         COMMANDS.containsKey(firstArgument) ? Set.of(firstArgument) : COMMANDS.keySet()) {
-      CommandLine command = new CommandLine(COMMANDS.get(name), new Factory(console));
+      CommandLine command =
+          command(
+              console,
+              name,
+              name.equals(firstArgument) && arguments.length > 1 ? arguments[1] : "");
       if (isRootHelp && !command.getSubcommands().isEmpty()) {
         listSubcommandsInSummary(command);
       }
@@ -127,6 +134,16 @@ final class CommandTree {
     root.setParameterExceptionHandler(errorReporter);
     addCommonHelp(root);
     return root;
+  }
+
+  private static CommandLine command(Console console, String name, String subcommand) {
+    for (Class<?> type : COMMANDS.get(name).getAnnotation(Command.class).subcommands()) {
+      if (type.getAnnotation(Command.class).name().equals(subcommand)) {
+        return new CommandLine(CommandSpec.create().name(name))
+            .addSubcommand(new CommandLine(type, new Factory(console)));
+      }
+    }
+    return new CommandLine(COMMANDS.get(name), new Factory(console));
   }
 
   private static boolean isUnknownCommand(String word) {

@@ -31,11 +31,10 @@ public final class Main {
 
   /** Runs a command using the given console, and returns its exit code. */
   public static int run(Console console, String... arguments) {
-    List<String> reordered = GlobalOptions.moveAfterCommand(List.of(arguments));
-    CommandLine commandLine =
-        CommandTree.build(console, reordered.isEmpty() ? "" : reordered.getFirst());
+    String[] reordered = GlobalOptions.moveAfterCommand(List.of(arguments)).toArray(new String[0]);
+    CommandLine commandLine = CommandTree.build(console, reordered);
     commandLine.setOut(console.writer()).setErr(console.messageWriter());
-    int exitCode = commandLine.execute(reordered.toArray(String[]::new));
+    int exitCode = commandLine.execute(reordered);
     try {
       console.flush();
       return exitCode;
