@@ -5,9 +5,9 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.partition.PartitionId;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -19,10 +19,10 @@ import java.util.function.Supplier;
  */
 public final class LeaderRetry {
   /**
-   * The delay between attempts. A leadership change ends it early, whereas a coordinator that is
-   * waiting for a proposal's outcome has to be polled.
+   * The delay between attempts doubles up to this. A leadership change ends it early, whereas a new
+   * queue, or a coordinator that is waiting for a proposal's outcome, has to be polled.
    */
-  private static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
+  private static final long MAX_BACKOFF_MS = 20;
 
   /**
    * A nonexistent partition, whose waiters are woken by leadership changes but never by appends.
@@ -90,13 +90,13 @@ public final class LeaderRetry {
       Predicate<ServiceError> shouldRetry,
       long startNanos) {
     try (Waiter waiter = registerWaiter(cluster)) {
-      while (true) {
+      for (long backoffMs = 1; ; backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS)) {
         try {
           return request.get();
         } catch (ServiceException e) {
           if (!shouldRetry.test(e.error())
               || !hasTimeLeft(cluster, startNanos)
-              || !backOff(waiter)) {
+              || !backOff(waiter, backoffMs)) {
             throw e;
           }
         }
@@ -109,9 +109,9 @@ public final class LeaderRetry {
   }
 
   /** Pauses before the next attempt. Returns false if the thread was interrupted. */
-  private static boolean backOff(Waiter waiter) {
+  private static boolean backOff(Waiter waiter, long delayMs) {
     try {
-      waiter.await(RETRY_BACKOFF.toNanos());
+      waiter.await(TimeUnit.MILLISECONDS.toNanos(delayMs));
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -34,7 +34,8 @@ record AttemptLog(QueueKey key, long owner, byte[] bytes) {
     int position = 0;
     while (position < bytes.length) {
       int end = LoggedAttempt.endOf(bytes, position);
-      if (Arrays.equals(bytes, position, end, added, 0, added.length)) {
+      if (LoggedAttempt.endedAtNanos(bytes, position) == attempt.endedAtNanos()
+          && Arrays.equals(bytes, position, end, added, 0, added.length)) {
         return this;
       }
       if (bytes.length - position + added.length > MAX_BYTES) {

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.platform.codec.BinaryCodec;
 import io.ottla.platform.codec.StandardCodecs;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 
 /**
  * One request to a webhook's endpoint. Immutable.
@@ -43,6 +46,13 @@ public record LoggedAttempt(
           LoggedAttempt.class,
           (attempt, out) -> out.putBytes(ByteBuffer.wrap(attempt.toBytes())),
           in -> readFrom(StandardCodecs.readSlice(in)));
+
+  // Each new attempt passes over the whole log, so that must allocate nothing.
+  private static final VarHandle SHORTS =
+      MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.BIG_ENDIAN);
+
+  private static final VarHandle LONGS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   /** The size of the fields before the first length. */
   private static final int FIXED_BYTES = 2 * Long.BYTES + Short.BYTES + 3 * Integer.BYTES;
@@ -95,9 +105,13 @@ public record LoggedAttempt(
 
   /** Returns the position after the serialized attempt that starts at the given position. */
   static int endOf(byte[] attempts, int position) {
-    ByteBuffer in = ByteBuffer.wrap(attempts);
     int idPosition = position + FIXED_BYTES;
-    int detailPosition = idPosition + Short.BYTES + in.getShort(idPosition);
-    return detailPosition + Short.BYTES + in.getShort(detailPosition);
+    int detailPosition = idPosition + Short.BYTES + (short) SHORTS.get(attempts, idPosition);
+    return detailPosition + Short.BYTES + (short) SHORTS.get(attempts, detailPosition);
+  }
+
+  /** Returns the {@link #endedAtNanos} of the serialized attempt at a position. */
+  static long endedAtNanos(byte[] attempts, int position) {
+    return (long) LONGS.get(attempts, position);
   }
 }
