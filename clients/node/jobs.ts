@@ -19,7 +19,7 @@ export type ChangeOptions = CallOptions & { dryRun?: boolean };
 export type ClearedKey = { dead: number; complete: boolean };
 
 /**
- * Inspects and changes the jobs of queues and webhooks. See docs/jobs/queues.md. Unless a method says otherwise, it retries for
+ * Inspects and changes the jobs of queues and webhooks. See docs/jobs/managing-jobs.md. Unless a method says otherwise, it retries for
  * `timeoutMs`, which starts again with each page. An id or position that matches nothing fails with `job_not_found`, and its change in
  * flight with `job_not_waiting`. A change by conditions may take several requests, so it can fail after it has changed some jobs, and its
  * counts omit those of a lost response. Jobs whose events the server cannot read are skipped with a warning.

@@ -137,7 +137,7 @@ export class Ottla {
 
   /**
    * Processes the events of a queue, until the signal aborts, or `maxJobs` or `stopWhenIdle` ends it. A lease is renewed while its handler
-   * runs. See docs/jobs/queues.md.
+   * runs. See docs/jobs/workers.md.
    *
    * The event is accepted if the handler returns, dead-lettered if it throws `Rejected`, and delayed if it throws `Postpone`. After any
    * other error it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Errors are logged. At the queue's time

@@ -7,7 +7,15 @@ import { freePort, openPage, serve, start, startOttla, startProxy, until } from 
 
 // The first line of each program is a comment with its file name. DocumentsIT runs the unnamed blocks without a language, and checks
 // their output, which is in the json and text blocks.
-const pages = ['clients.md', 'queues.md', 'recipes.md'].map((page) => readFileSync(page, 'utf8')).join('');
+const guides = [
+  'start/inside.md',
+  'jobs/queues.md',
+  'jobs/workers.md',
+  'jobs/webhooks.md',
+  'applications/clients.md',
+  'applications/recipes.md',
+];
+const pages = guides.map((guide) => readFileSync(`docs/${guide}`, 'utf8')).join('');
 const blocks = new Map(
   [...pages.matchAll(/^```(\w*)\n(.*?)^```/gms)]
     .filter(([, language, code]) => !['', 'json', 'text'].includes(language) || code.startsWith('# '))
@@ -154,7 +162,7 @@ test('the pages', async (suite) => {
     await until(async () => (await accepted('billing')) === 3);
   });
 
-  await it("the README's producer sends its events in one request", async (t) => {
+  await it('the asynchronous producer sends its events in one request', async (t) => {
     await server.request('/topic', { name: 'numbers' });
     const proxy = await startProxy(t, server.url);
     await run(t, ['node', extract('producer.mjs', proxy)]);

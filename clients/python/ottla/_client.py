@@ -236,7 +236,7 @@ class Ottla:
         raw: bool = False,
         stop: threading.Event | None = None,
     ) -> None:
-        """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/jobs/queues.md.
+        """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/jobs/workers.md.
 
         The event is accepted if the handler returns, dead-lettered if it raises `Rejected`, and delayed if it raises `Postpone`. After any
         other exception it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Exceptions are logged. At the

@@ -35,7 +35,7 @@ class JobDescription(Event):
 
 
 class AsyncJobs:
-    """Inspects and changes the jobs of queues and webhooks. Thread-safe. See docs/jobs/queues.md.
+    """Inspects and changes the jobs of queues and webhooks. Thread-safe. See docs/jobs/managing-jobs.md.
 
     The argument `jobs` is an id, which selects all pending and dead jobs with that id, an event, a position, or
     `JobConditions`. A change also takes a list of events or positions, and with `dry_run` only counts the jobs.

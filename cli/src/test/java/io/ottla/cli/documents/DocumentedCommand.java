@@ -27,6 +27,7 @@ public record DocumentedCommand(String location, String command, List<String> ex
   public static final List<String> TUTORIAL =
       List.of(
           "README.md",
+          "docs/start/inside.md",
           "docs/start/concepts.md",
           "docs/start/guarantees.md",
           "docs/events/http.md",

@@ -23,6 +23,9 @@ class ManualCoverageTest {
   private static final Map<String, String> DEDICATED_TESTS =
       Map.ofEntries(
           entry("README.md", "clients/test/pages.test.mjs"),
+          entry("docs/start/inside.md", "clients/test/pages.test.mjs"),
+          entry("docs/jobs/workers.md", "clients/test/pages.test.mjs"),
+          entry("docs/jobs/webhooks.md", "clients/test/pages.test.mjs"),
           entry(
               "docs/operations/backup.md",
               "server/src/test/java/io/ottla/server/config/BucketConfigurationTest.java"),

@@ -59,10 +59,6 @@ class ReadmeIT {
   private static final Pattern REQUEST_AND_RESPONSE =
       Pattern.compile("```\\n(curl [^`]*)\\n```\\n```json\\n([^`]*)\\n```");
 
-  /** The requests of the first screen, and the response to the last one. */
-  private static final Pattern FIRST_EXAMPLE =
-      Pattern.compile("```sh\\n(curl [^`]*)\\n```\\n```json\\n([^`]*)\\n```");
-
   @TempDir private static Path directory;
 
   private static TestServer fixture;
@@ -94,14 +90,14 @@ class ReadmeIT {
     server = ServerProcess.start(command, HangTimeout.DURATION);
     api = new Api(server.url());
 
-    EXCHANGES.addAll(runExamples(REQUEST_AND_RESPONSE, server));
+    EXCHANGES.addAll(runExamples(server));
   }
 
-  private static List<Exchange> runExamples(Pattern examples, ServerProcess target)
+  private static List<Exchange> runExamples(ServerProcess target)
       throws IOException, InterruptedException {
     String readme = Files.readString(Path.of("../../README.md"));
     List<Exchange> exchanges = new ArrayList<>();
-    for (MatchResult match : examples.matcher(readme).results().toList()) {
+    for (MatchResult match : REQUEST_AND_RESPONSE.matcher(readme).results().toList()) {
       String script = match.group(1).replace(":8080", ":" + target.url().getPort());
       String lastResponse = run("bash", "-c", script).strip().lines().toList().getLast();
       exchanges.add(new Exchange(match.group(1), match.group(2), lastResponse));
@@ -120,22 +116,14 @@ class ReadmeIT {
   }
 
   @Test
-  void firstExampleWorksAfterTheFiveRequests() throws IOException, InterruptedException {
-    assertThat(runExamples(FIRST_EXAMPLE, server))
-        .hasSize(1)
-        .allSatisfy(ReadmeIT::assertDocumented);
-  }
-
-  @Test
   @Tag("merge")
-  void fiveRequestsWorkAfterTheFirstExample(@TempDir Path otherDirectory)
+  void firstTopicCreatesTheClusterThatTheReadmeRequests(@TempDir Path otherDirectory)
       throws IOException, InterruptedException {
     try (var fresh = new TestServer(otherDirectory).start();
         var freshApi = new Api(fresh.url())) {
-      List<Exchange> first = runExamples(FIRST_EXAMPLE, fresh);
-      List<Exchange> five = runExamples(REQUEST_AND_RESPONSE, fresh);
+      freshApi.post("/topic", Api.object().put("name", "hello")).expect(201);
+      List<Exchange> five = runExamples(fresh);
 
-      assertThat(first).hasSize(1).allSatisfy(ReadmeIT::assertDocumented);
       assertThat(five.getFirst().actual()).contains("\"code\":\"cluster_exists\"");
       assertThat(five.subList(1, 6)).allSatisfy(ReadmeIT::assertDocumented);
       JsonNode implicit = freshApi.get("/cluster/main").expect(200);

@@ -232,16 +232,6 @@ class MetricsReferenceTest {
                 .collect(Collectors.toSet()));
   }
 
-  @Test
-  void runbookHasOneEntryForEachAlert() throws IOException {
-    String text = Files.readString(docs().resolve("operations/troubleshooting.md"));
-    String runbook = text.substring(text.indexOf("\n## Alerts\n"));
-
-    assertThat(runbook.lines().filter(line -> line.startsWith("### ")))
-        .containsExactlyInAnyOrderElementsOf(
-            alerts().stream().map(rule -> "### " + rule.get("alert")).toList());
-  }
-
   @SuppressWarnings("unchecked")
   private static List<Map<String, ?>> alerts() throws IOException {
     Map<String, List<Map<String, List<Map<String, ?>>>>> file =

@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Inspects and changes the jobs of queues and webhooks, as described in {@code
- * docs/jobs/queues.md}. An id or position that matches nothing fails with {@code job_not_found}. A
- * change by conditions may take several requests, so it can fail after it has changed some jobs.
- * Obtained from {@link OttlaAdmin#jobs}, whose rules for timeouts and errors apply. Thread-safe.
+ * docs/jobs/managing-jobs.md}. An id or position that matches nothing fails with {@code
+ * job_not_found}. A change by conditions may take several requests, so it can fail after it has
+ * changed some jobs. Obtained from {@link OttlaAdmin#jobs}, whose rules for timeouts and errors
+ * apply. Thread-safe.
  */
 @Experimental
 public final class Jobs {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner the owner, such as {@code token:shop}
  * @param topics the topics that the queue reads
  * @param status the queue's health, such as {@code ok}, {@code failing} or {@code no_workers}; see
- *     {@code docs/jobs/queues.md}
+ *     {@code docs/jobs/managing-jobs.md}
  * @param filter the CEL expression that selects the queue's events; null for all
  * @param order {@code none}, {@code partition} or {@code key}
  * @param timeLimitMs the longest duration of one delivery, in milliseconds; 0 for no limit

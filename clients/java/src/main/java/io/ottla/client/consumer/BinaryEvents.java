@@ -13,7 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the events of a binary page. {@code docs/events/http.md} describes its bytes. */
+/** Decodes the events of a binary page. {@code openapi.yaml} describes its bytes. */
 final class BinaryEvents {
   static final String MEDIA_TYPE = "application/vnd.ottla.page";
 

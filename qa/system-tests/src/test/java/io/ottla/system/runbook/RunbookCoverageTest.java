@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that each procedure has a test. A procedure is a section with numbered steps. */
 class RunbookCoverageTest {
-  private static final List<String> PAGES = List.of("production.md", "machines.md", "backup.md");
+  private static final List<String> PAGES =
+      List.of("production.md", "recovery.md", "machines.md", "backup.md");
   private static final Path TESTS = Path.of("src/test/java/io/ottla/system/runbook");
   private static final Pattern SECTION_NAME = Pattern.compile("\"(\\w+\\.md: [^\"]+)\"");
   private static final Pattern FIRST_STEP = Pattern.compile("(?m)^(\\*\\*)?1\\. ");

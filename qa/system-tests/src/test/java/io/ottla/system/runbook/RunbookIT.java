@@ -246,7 +246,7 @@ class RunbookIT {
 
   /** The cell keeps its majority. Node 4 lacks events, and both survivors lack a revocation. */
   @Test
-  @Procedure("production.md: Recover the controller quorum")
+  @Procedure("recovery.md: Recover the controller quorum")
   void recoversTheControllerQuorum() throws Exception {
     startFourNodesWithoutABrokerOnNode3();
     leaveBehind(machines.get(4));
@@ -297,7 +297,7 @@ class RunbookIT {
   }
 
   @Test
-  @Procedure({"production.md: Recover a cell", "production.md: Recover the controller quorum"})
+  @Procedure({"recovery.md: Recover a cell", "recovery.md: Recover the controller quorum"})
   void recoversTheLastOfThreeNodes() throws Exception {
     machines = Machines.create(directory, 3);
     startUnderLoad(3);
@@ -327,7 +327,7 @@ class RunbookIT {
 
   /** The lost cell has the metadata group, and its survivor's node also has a healthy broker. */
   @Test
-  @Procedure("production.md: Recover a cell")
+  @Procedure("recovery.md: Recover a cell")
   void recoversOneCellWhileTheOtherKeepsServing() throws Exception {
     machines = Machines.create(directory, 5);
     startUnderLoad(6);
@@ -375,7 +375,7 @@ class RunbookIT {
   }
 
   @Test
-  @Procedure("production.md: Recover a single server")
+  @Procedure("recovery.md: Recover a single server")
   void recoversASingleServerFromOneDisk() throws Exception {
     machines = Machines.create(directory, 1);
     Machine server = machines.get(1);

@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class GroupSizes {
   /** The message for the errors that this class returns. */
   public static final String NO_MEMORY_MESSAGE =
-      "not enough request memory to describe the group; see 'Consumer groups' in"
+      "not enough request memory to describe the group; see 'Kafka clients' in"
           + " docs/reference/limits.md";
 
   /** Estimated heap size of a member's description, and its serialized size, without its topics. */

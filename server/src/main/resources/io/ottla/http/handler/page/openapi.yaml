@@ -75,6 +75,33 @@ tags:
     description: |
       The REST API of Confluent's Schema Registry. Unlike elsewhere, unknown query parameters are ignored, and each field has one location.
       Errors also have `error_code` and `message`. Deletions and settings require the operator role.
+
+      Reading requires any grant in the cluster other than `read` and `erase`. While the metadata group has no leader, a node still serves
+      the ids and numbered versions that it knows, and repeated registrations.
+
+      **Ids** are derived from a schema's content, references and metadata, and lie between 2^24 and 2^30. Several subjects can share one,
+      so a schema that is fetched by id has a normal form, without comments. In the mode `IMPORT`, an operator registers each version with
+      its `id` and `version`, referenced ones first. Compatibility is then not checked, nothing is overwritten, and the id 0 is rejected.
+
+      **Differences from Confluent's Schema Registry 8.3:**
+      - Contexts, aliases, rules, exporters, GUIDs, lookups by metadata, `/v1/metadata` and the reference version -1 are not supported.
+      - Later versions do not inherit `metadata`. Versions have no `ts`, and a schema that is fetched by id has no `subject` or `version`.
+      - An incompatible schema has the `error_code` 409, an invalid subject 400, and a wrong `version` 42205.
+      - A known schema that is registered with the next `version` keeps its id. Registering a soft-deleted schema again keeps the deleted
+        version.
+
+      **Limits**, in addition to those under "Limits" in the manual:
+      - A schema may take 15 MiB when parsed, and a JSON Schema 80,000 steps to compile. A node checks one schema at a time for each token.
+      - An Avro schema has up to 100 aliases per type or field, 200 types that are recursive or used before their declaration, and 1 million
+        steps to resolve names. A full name has up to 255 characters, and in Protobuf 32 parts.
+      - A Protobuf file has up to 5,000 top-level declarations, and 100 fields in a message that is used as an option. A descriptor whose
+        text would be over three times as long must be registered as text.
+      - A pattern has up to 5,000 instructions when its repetitions are expanded. Matching a value may cost 100,000 instructions times
+        characters plus 5,000 per byte, and at most 20 million. A string has up to 500 characters if its pattern has lookaround or emoji and
+        repeats a group.
+      - Validated JSON has up to 1,024 characters per name, and 400 for a number's length and exponent. A topic's size limit applies both to
+        the JSON and to its encoding.
+      - If one request makes a node parse more than 512 MiB of schemas, its remaining batches get a retriable error.
   - name: Tokens
     description: A server started with a token file requires a token with every request. Only administrators can manage tokens.
   - name: Operating
@@ -703,6 +730,15 @@ paths:
       description: |
         Restores an entire cluster, or only topics if `topics`, `into` or `as` is set. Never replaces an existing topic, and replaces a
         cluster only with `rewind`. Responds at once. `GET /restore/{id}` shows the progress, and then the result or the error.
+
+        A restore of topics downloads only their segments, so damage in those of other topics does not matter. Their subjects keep their
+        ids, version numbers and compatibility levels, and `as` renames them too. A subject that belongs to an existing topic is left
+        unchanged. A queue that has been recreated with order by key switched on or off gets no progress.
+
+        After the restore of a cluster, the commit of an earlier cursor gets `409 not_assigned`, and a consumer that was created after the
+        restore point gets `404 consumer_not_found`. With `from`, all events are downloaded, and the cluster gets a new id. A rewind needs
+        `take_over` if the cluster is not ready, or another server has written the restore point. A committed swap completes after a
+        restart.
       parameters:
         - name: cluster
           in: query
@@ -1181,6 +1217,10 @@ paths:
         Requires `erase:TOPIC`. Erases every event with one of the keys that was acknowledged before the request, in all partitions. Later
         events with those keys are ordinary events. Other events keep their offsets and uids. Responds once the erasure is durable;
         `GET /topic/{name}/erasures/{id}` shows when it is completed. It cannot be cancelled or undone. A retry starts a second erasure.
+
+        An unscanned event counts as a job, even if the queue's filter would not match it. For a stored form alone, `completed` means only
+        that those bytes are gone. Running erasures of a topic share their work. A batch of more than 4 MiB uncompressed is rewritten as up
+        to nine, which can be larger in total. An unclean recovery sets all erasures to `running` again.
       requestBody:
         required: true
         content:
@@ -1384,7 +1424,10 @@ paths:
       tags: [Topics]
       x-stability: experimental
       summary: List the latest failures of schema validation
-      description: Each node keeps its rejections in memory until it restarts. They name fields, but contain no values.
+      description: |
+        Each node keeps its rejections in memory until it restarts. They name fields, but contain no values.
+
+        A node keeps those of the 250 topics with the latest rejections.
       parameters:
         - $ref: '#/components/parameters/Cluster'
       responses:
@@ -1818,6 +1861,13 @@ paths:
         On a stream, auto-commit covers the events that the client has read from its connection, so a crash can skip them. Unless the
         client and server run on the same Linux machine, an event is considered read once another 8 MiB has been sent. When a stream
         closes, its consumer keeps its partitions for 5 s so that it can reconnect.
+
+        In a consumer's response, partitions take turns if each is more than 4,096 events behind. A stream whose topic was recreated or
+        restored continues at `from`, or at its group's committed offsets. If its consumer is gone, and the request has `topic` and no
+        `consumer_id`, it continues as a new consumer.
+
+        A read by key merges partitions by timestamp, where a timestamp from before its partition was created counts as that time. If it
+        fails with `damaged_record`, read the key's `partition` with a filter instead.
       parameters:
         - name: topic
           in: query
@@ -2654,6 +2704,9 @@ paths:
       tags: [Groups]
       x-stability: stable
       summary: Describe a group, its members and its offsets
+      description: |
+        A description repeats the topics for each member. If it does not fit into the caller's memory, the response is `503 overloaded`.
+        `GET /consumer` lists the members of a group of any size.
       responses:
         '200':
           description: The group
@@ -2704,6 +2757,9 @@ paths:
         The group's description and the list of problems then show the event, also after the consumer has left. The report ends when the
         partition's committed offset is next written, when the event is deleted, when an erasure in its topic completes, or after a day.
         It is kept only in the coordinator's memory, so a restart or an election loses it until it is repeated.
+
+        A coordinator keeps 256 reports. Beyond that, it drops the oldest of the owner that has the most. A consumer that is killed, or
+        whose session has expired, reports nothing.
       requestBody:
         required: true
         content:
@@ -2834,6 +2890,9 @@ paths:
         Atomically publishes events to any topics of one cluster. The same transaction can commit a consumer's offsets or accept events
         taken from a queue. If the response is lost, retry the same request: an idempotency key, cursor, lease or sequence in the request
         prevents it from being applied twice.
+
+        The idempotency key also selects the partitions of events that have no `key` or `partition`. A transaction that commits explicit
+        `offsets` needs a key or a sequence to be retried safely. After `429 too_many_transactions`, nothing is stored.
       parameters:
         - name: Idempotency-Key
           in: header
@@ -2977,6 +3036,9 @@ paths:
         Resources and fields that the manifest omits stay unchanged. The entire manifest is validated first, so an invalid one changes
         nothing. An error about it has a `line`. The changes are then made in order; if that is interrupted, repeat the request.
         If no cluster exists, the cluster `main` is created.
+
+        The changes are made in the order schemas, topics, queues and webhooks. The lists `incoming_webhooks` and `schedules` have the
+        fields of their routes too. A server with `--dev` lowers `replication_factor` to the number of its brokers.
       requestBody:
         required: true
         content:
@@ -3067,7 +3129,10 @@ paths:
       tags: [Operating]
       x-stability: stable
       summary: Export the topics, queues and webhooks as YAML
-      description: Applying the result to the same cluster changes nothing. It has no internal topics, and no secrets by default.
+      description: |
+        Applying the result to the same cluster changes nothing. It has no internal topics, and no secrets by default.
+
+        It omits the registry's modes and default level, and a queue's deleted topics.
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - name: with_urls
@@ -3104,6 +3169,10 @@ paths:
       description: |
         Checks the resources that the caller may describe, on all nodes. Whatever could not be checked is itself a problem, with the code
         `not_checked`, which `type` and `name` do not filter out.
+
+        Problems whose text can name anything, such as a node's, require `describe:*`. A group without consumers is reported for a day. Only
+        the responding server is checked for insecure settings. For `backup_erasure_overdue`, the bucket is listed at most every ten
+        minutes, and only later requests show the result.
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - name: type
@@ -3338,6 +3407,10 @@ paths:
       tags: [Queues]
       x-stability: stable
       summary: Describe a queue and its event counts
+      description: |
+        A topic that is deleted or removed takes its counts with it. An event that is deleted before it is scanned counts as `expired` even
+        if it did not match. In a restored topic, records that were aborted before the backup count as `ready` until their delivery is
+        attempted. `dropped` counts dead letters that were evicted at feature level 1.
       responses:
         '200':
           description: The queue
@@ -3412,7 +3485,12 @@ paths:
       x-stability: stable
       x-selectors: [id, offset, events, state, key, key_base64, filter, error, all]
       summary: Change the due time of waiting jobs, or run them now
-      description: Each job keeps its delivery count and its order. Repeat the request with `cursor` until `next_cursor` is null. The request is safe to repeat.
+      description: |
+        Each job keeps its delivery count and its order. Repeat the request with `cursor` until `next_cursor` is null. The request is safe
+        to repeat.
+
+        The event keeps its original `ottla-due` header. A webhook's job cannot be moved past the time at which it would expire. An
+        unscanned job is delivered only after its scan, even if it is due.
       requestBody:
         required: true
         content:
@@ -3452,6 +3530,9 @@ paths:
         `cancelled` one. They fail with `job_not_found` if the event was deleted, is before the queue's start, or does not match its filter.
 
         Jobs are sorted by topic, partition and offset. Those in the state `dead` are the dead letters.
+
+        Until the node has built its index of ids, a search for a finished job gets `503 not_ready` after five seconds. Jobs behind an open
+        transaction cannot be listed yet.
       parameters:
         - name: state
           in: query
@@ -3527,7 +3608,13 @@ paths:
       x-stability: stable
       x-selectors: [id, offset, events, state, key, key_base64, filter, error, all]
       summary: Cancel waiting jobs, or discard dead letters
-      description: The events stay in their topics, and other queues still deliver them. Repeat the request with `cursor` until `next_cursor` is null. The request is safe to repeat.
+      description: |
+        The events stay in their topics, and other queues still deliver them. Repeat the request with `cursor` until `next_cursor` is null.
+        The request is safe to repeat.
+
+        An id selects all jobs that have it. If one of them is in flight, the others are still changed, and the response is `409`. After
+        `503 bucket_unavailable`, the readable jobs were changed. A repeated cancel by id gets `404` once the first has left the job's
+        history.
       requestBody:
         required: true
         content:
@@ -3589,6 +3676,10 @@ paths:
 
         After a lost response or a `503`, retry the same request. While the lease lasts, it returns the same events and uses no attempt.
         A retry is identified by its `id` and by the leases that it accepts, releases or rejects.
+
+        Up to seven retries are recognized. If a gateway repeats a take with `first_attempt` on another node, that node recognizes it only
+        once it has replicated the lease. A partition's leader gives each waiting worker of its own node up to about one and a half times as
+        many jobs as a worker of another node.
       requestBody:
         content:
           application/json:
@@ -3623,6 +3714,9 @@ paths:
         A per-event acknowledgement overrides the acknowledgement of its batch. An acknowledgement after the lease has expired still
         succeeds if the event has not been delivered again. An `accept` also succeeds if the expiry has made the event a dead letter.
         The request needs `end_polls` or one of the five fields for leases, which may be an empty list.
+
+        After the queue's time limit, a `postpone` without a delay counts as a failed attempt. If the lease of a last attempt expires, its
+        job counts as `retrying` until a worker asks for events.
       requestBody:
         required: true
         content:
@@ -3695,6 +3789,8 @@ paths:
       description: |
         For a queue or webhook that is ordered by key. Affects all unfinished events of the key that were published so far, except one
         that is leased. Unscanned events become dead letters when they are scanned.
+
+        The dead letters use the queue's memory too, so discard them if it stays stalled.
       requestBody:
         required: true
         content:
@@ -3807,6 +3903,10 @@ paths:
         requests of the webhook, by up to one day.
 
         Managing a webhook requires the operator role, or the grants `webhook:TOPIC@NAME` and `consume:TOPIC` for each of its topics.
+
+        The URL's host must resolve, and must not lead to a listener of this deployment. While the owner has too many unfinished DNS
+        lookups, the request gets `503 overloaded`, and events wait without using an attempt. A response body of more than 32 KiB is no
+        failure, but may close the connection. Forwarded headers that are not printable ASCII are percent-encoded.
       requestBody:
         required: true
         content:
@@ -3957,7 +4057,11 @@ paths:
       tags: [Webhooks]
       x-stability: stable
       summary: Search the attempt log
-      description: The log is replicated and bounded, so an old attempt may have been evicted.
+      description: |
+        The log is replicated and bounded, so an old attempt may have been evicted.
+
+        It has at most 16 KiB for each partition of a webhook, where an attempt takes 34 bytes plus its id and response. At the limit
+        `webhook_attempts`, the largest logs lose their oldest attempts.
       parameters:
         - name: outcome
           in: query
@@ -4165,6 +4269,9 @@ paths:
         The forms of GitHub and Slack are stored as JSON. Query parameters other than `cluster` are ignored.
 
         Slack's `ssl_check` and the `webhook-challenge` of Standard Webhooks need no signature. They are answered, and not stored.
+
+        A JSON body is stored without its surrounding white space. Slack's slash commands may have 100 fields. When these requests have
+        filled their share of the memory, the slowest senders are disconnected. While the topic is deleted, they get `404`.
       parameters:
         - name: X-Hub-Signature-256
           in: header
@@ -4458,6 +4565,9 @@ paths:
 
         Records are committed as they arrive. An error has the `line` of the invalid record, and the `count` of the events before it.
         To repeat an import safely, set `id` or a `sequence`.
+
+        Blank lines, CRLF and a byte order mark change nothing. If a record has the id of a different one, some later records may be stored
+        too.
       parameters:
         - name: topic
           in: query
@@ -4617,6 +4727,8 @@ paths:
         Streams the existing events of all partitions as one file, in order within each partition.
 
         A response that is cut short is aborted, and its last record is malformed. That also happens if events are deleted before they are read.
+
+        In CSV, the apostrophe is also added after a semicolon, a tab or a line break within a cell, where some spreadsheets begin another.
       parameters:
         - name: topic
           in: query
@@ -6119,6 +6231,10 @@ paths:
       description: |
         Returns audit log entries, without secrets. Each node keeps the latest 1000 entries per outcome in memory, and loses them on
         restart. In a multi-node deployment, the controller returns its own entries.
+
+        Each step of a manifest has its own entry. Dry runs have none, and neither has a request that changes nothing. The operation
+        `file.reload` records a changed token file or certificate. Entries that exceed the rate limits are counted in the field `omitted`,
+        or end with the error `further_denials_omitted`. The same read of a webhook by the same client is logged once in five minutes.
       parameters:
         - name: outcome
           in: query
@@ -6419,6 +6535,11 @@ components:
         Omit it for the cluster that had the request's topic first or, in other requests, for the default cluster. Lists then cover all
         clusters. No creation changes what its omission means. The error is `400 cluster_required` if the default cluster was deleted, or if
         the request would use another cluster's topic than a publish with the same name.
+
+        A cluster keeps a topic's name after the topic's deletion; the last 1,000 are remembered. If the cluster itself is deleted, requests
+        for its names get `404`, and each name passes to the next cluster that creates such a topic, except to a younger one that has had it
+        before. A restored cluster takes no name from another. The default cluster is the first one created. These rules ignore clusters
+        that the caller may not use.
       schema: {type: string}
     View:
       name: view
@@ -8117,6 +8238,11 @@ components:
         A deduplication id of up to 256 bytes, such as an order number. Deduplication is per partition, and the id selects the partition of
         an event without a key. After partitions are added, its earlier partition is checked too. Consumers receive the id in the header
         `ottla-id`.
+
+        An id stays in effect until its topic is deleted or its window ends. While a partition rebuilds its index of ids or repairs them, as
+        after a restore, publishes with ids wait, and then get `503 not_ready`. If no replica repairs damaged ids within a minute, those and
+        all older ids of the partition are unknown, so a retry is stored again. Only publishes, transactions and takes deduplicate, so other
+        routes reject ids, idempotency keys and sequences.
       type: string
       minLength: 1
       maxLength: 256
@@ -8174,6 +8300,10 @@ components:
     FilterExpression:
       description: |
         A condition on `topic`, `key`, `headers`, `timestamp`, `value` and `schema_id` in a subset of CEL, of at most 1,024 characters
+
+        A failure is a field of the wrong type, a key or value that cannot be decoded, or fields that are too large: the product of their
+        size and the filter's size is limited, and deeply nested data counts several times. Fields that the filter does not use may have any
+        size. The key index serves a filter that requires one of up to 64 keys.
       type: string
       examples: ['value.type == "paid" && value.cents > 1000']
 
@@ -8613,7 +8743,11 @@ components:
         key_from: {$ref: '#/components/schemas/KeyFrom'}
         keep_headers: {$ref: '#/components/schemas/KeepHeaders'}
     Verification:
-      description: How a request proves that its sender has the secret. It cannot be changed.
+      description: |
+        How a request proves that its sender has the secret. It cannot be changed.
+
+        `github` requires `X-GitHub-Delivery`, unless `id_from` is set. `slack` signs `X-Slack-Request-Timestamp`. Shopify's headers are
+        also read without `X-`. For `hmac`, the header may list several signatures. For GitLab's signing token, use `standard_webhooks`.
       type: string
       x-extensible-enum: [standard_webhooks, github, stripe, shopify, slack, hmac, gitlab, password]
     SignatureHeader:
@@ -8632,8 +8766,18 @@ components:
         is what a retry of the provider keeps; `hmac` and `password` have none. Without an id, or if this or `key_from` names an
         unsigned header, a captured request can be stored again.
       type: [string, 'null']
-    KeyFrom: {description: The header or JSON Pointer that supplies the event's key; empty for none, type: [string, 'null']}
-    KeepHeaders: {description: Up to 20 request headers to store with the event, type: [array, 'null'], items: {type: string}}
+    KeyFrom:
+      description: |
+        The header or JSON Pointer that supplies the event's key; empty for none.
+
+        For a CloudEvent, a pointer refers to its data, and `ce-partitionkey` selects that unsigned header.
+      type: [string, 'null']
+    KeepHeaders:
+      description: |
+        Up to 20 request headers to store, under lower-case names. `Content-Type` and the trace context are always kept. Default:
+        `x-github-event`, `x-gitlab-event`, or `x-shopify-topic` and `x-shopify-shop-domain`.
+      type: [array, 'null']
+      items: {type: string}
     IncomingWebhookChange:
       type: object
       additionalProperties: false
@@ -9030,8 +9174,12 @@ components:
 
     QueueFilter:
       description: |
-        A CEL expression that selects the events to deliver. Null or an empty string selects all. A change applies to the events that
-        are unscanned, or redriven later.
+        A CEL expression that selects the events to deliver. Null or an empty string selects all. A change applies to every job that is not
+        in flight, or at feature level 1 only to unscanned and redriven ones. Jobs that still match keep their deliveries, due times and
+        order. A job in flight that no longer matches can finish, but is not retried.
+
+        If all topics are validated, a filter is rejected if it names a field that no version of their schemas has. In a JSON Schema, an
+        object with `properties` must list the field, or set `additionalProperties`.
       type: [string, 'null']
       maxLength: 1024
 

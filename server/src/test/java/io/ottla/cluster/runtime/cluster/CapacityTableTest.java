@@ -87,7 +87,8 @@ class CapacityTableTest {
   private String eventRows() {
     return inAllGroups("jobs in flight, taken one at a time", QueueCapacity::jobsInFlight)
         + inAllGroups(
-            "jobs that [wait for a retry, and dead letters](../jobs/queues.md#limits)",
+            "jobs that [wait for a retry, and dead"
+                + " letters](../jobs/queues.md#when-a-queue-is-full)",
             QueueCapacity::retryingJobs)
         + inAllGroups("delayed events", QueueCapacity::delayedEvents)
         + inAllGroups(
