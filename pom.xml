@@ -50,12 +50,12 @@
     <lz4-java.version>1.17.1</lz4-java.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <snappy-java.version>1.1.10.13</snappy-java.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <fastcsv.version>4.4.1</fastcsv.version>
     <bucket4j.version>8.24.0</bucket4j.version>
-    <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>11.0</nimbus-jose-jwt.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <logstash-logback-encoder.version>9.0</logstash-logback-encoder.version>
