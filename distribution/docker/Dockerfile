@@ -1,7 +1,7 @@
 # The image is Debian with Ottla's package. The build context is the directory with that package:
 #
 #   docker build --tag ottla --file distribution/docker/Dockerfile distribution/target
-FROM debian:12-slim
+FROM debian:13-slim
 
 # Kubernetes needs a numeric user. Health checks need curl.
 RUN --mount=type=bind,target=/packages \

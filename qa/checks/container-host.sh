@@ -48,7 +48,7 @@ TOML
   await ctr version
   daemon dockerd --containerd /run/containerd/containerd.sock --data-root "$directory/docker" --cgroup-parent "$cgroup"
   await docker version
-  tar c -C "$debian" --exclude '*.deb' --exclude './var/lib/apt/lists/*' . | docker import - debian:12-slim
+  tar c -C "$debian" --exclude '*.deb' --exclude './var/lib/apt/lists/*' . | docker import - debian:13-slim
 }
 
 start_control_plane() {
@@ -70,7 +70,7 @@ start_control_plane() {
 
 start_node() {
   local hierarchy
-  docker build --quiet --tag pause - <<<$'FROM debian:12-slim\nENTRYPOINT ["sleep", "infinity"]'
+  docker build --quiet --tag pause - <<<$'FROM debian:13-slim\nENTRYPOINT ["sleep", "infinity"]'
   docker save ottla pause | ctr --namespace k8s.io images import -
   for hierarchy in $(findmnt --noheadings --list --types cgroup,cgroup2 --output TARGET); do
     mkdir -p "$hierarchy$cgroup"

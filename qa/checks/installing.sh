@@ -4,7 +4,8 @@
 source qa/checks/programs.sh
 
 checkout=$PWD
-debian=$checkout/target/debian-12
+debian_release=${debian_release:-bookworm} # the oldest one for the packages, unless the script has set another
+debian=$checkout/target/debian-$debian_release
 
 # expect NAME EXPECTED ACTUAL
 expect() {
@@ -36,14 +37,14 @@ documented() {
     END { if (!found) print "echo docs/operations/install.md lacks these commands >&2; false" }' "$checkout/docs/operations/install.md"
 }
 
-# prepare PACKAGE...: installs the missing Debian packages, and builds Ottla's packages and a minimal Debian 12.
+# prepare PACKAGE...: installs the missing Debian packages, and builds Ottla's packages and a minimal system of that release.
 prepare() {
   require_root
   install_debian debootstrap kcat "$@"
   [[ -n ${PACKED:-} ]] || distribution/pack
   if [[ ! -d $debian ]]; then
     rm -rf "$debian.part"
-    debootstrap --variant=minbase --include=systemd,dbus,curl,sudo bookworm "$debian.part" >/dev/null
+    debootstrap --variant=minbase --include=systemd,dbus,curl,sudo "$debian_release" "$debian.part" >/dev/null
     mv "$debian.part" "$debian"
   fi
 }

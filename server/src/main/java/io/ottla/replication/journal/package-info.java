@@ -4,8 +4,7 @@
  * entries.
  *
  * <p>This is the only package that may rely on Ratis internals: its file formats, and the threads
- * and call order of its journal. {@code docs/internals/ratis.md} lists each assumption with its
- * test.
+ * and call order of its journal. {@code docs/internals/ratis.md} lists each assumption.
  *
  * <p>It is called by {@code replication}. Validation and repair run on the thread that starts a
  * broker; watermarks may be used from any thread.
