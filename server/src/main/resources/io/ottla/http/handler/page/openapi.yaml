@@ -7441,7 +7441,8 @@ components:
         quarantined:
           x-stability: experimental
           description: |
-            Directories that were found at a broker's path but are not its current directory. The server never deletes them automatically.
+            Directories that were found at a broker's path but are not its current directory. The newest three of each broker are never
+            deleted automatically. The others go after seven days, or sooner if they fill a quarter of the disk.
             Returned only when describing a single cluster. Covers all reachable nodes, with at most 300 directories for each.
           type: array
           items:
