@@ -19,6 +19,7 @@ const pages = guides.map((guide) => readFileSync(`docs/${guide}`, 'utf8')).join(
 const blocks = new Map(
   [...pages.matchAll(/^```(\w*)\n(.*?)^```/gms)]
     .filter(([, language, code]) => !['', 'json', 'text'].includes(language) || code.startsWith('# '))
+    .filter(([, , code]) => !code.startsWith('npm install')) // qa/checks/applications runs this one
     .map(([, , code]) => [code.split(/\s/)[1], code]),
 );
 for (const [, code] of readFileSync('README.md', 'utf8').matchAll(/^```js\n(.*?)^```/gms)) blocks.set(code.split(/\s/)[1], code);
