@@ -147,7 +147,7 @@ public final class OttlaAdmin implements AutoCloseable {
     String modeName = mode.name().toLowerCase(Locale.ROOT);
     return BrokerState.of(
         send(
-            brokerRequest(cluster, broker, "stop")
+            AdminRequests.broker(cluster, broker, "stop")
                 .field("mode", modeName)
                 .field("force", force ? true : null)));
   }
@@ -160,11 +160,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @return the broker's resulting state
    */
   public BrokerState startBroker(String cluster, int broker) {
-    return BrokerState.of(send(brokerRequest(cluster, broker, "start")));
-  }
-
-  private static Request brokerRequest(String cluster, int broker, String action) {
-    return Request.post("cluster", cluster, "brokers", Integer.toString(broker), action);
+    return BrokerState.of(send(AdminRequests.broker(cluster, broker, "start")));
   }
 
   /**
@@ -361,7 +357,9 @@ public final class OttlaAdmin implements AutoCloseable {
   public RemainingEvents deleteEvents(
       @Nullable String cluster, String topic, int partition, long beforeOffset, boolean force) {
     return RemainingEvents.of(
-        send(deletionRequest(cluster, topic, partition, force).query("before", beforeOffset)));
+        send(
+            AdminRequests.deletion(cluster, topic, partition, force)
+                .query("before", beforeOffset)));
   }
 
   /**
@@ -377,15 +375,7 @@ public final class OttlaAdmin implements AutoCloseable {
   public RemainingEvents deleteAllEvents(
       @Nullable String cluster, String topic, @Nullable Integer partition, boolean force) {
     return RemainingEvents.of(
-        send(deletionRequest(cluster, topic, partition, force).query("all", true)));
-  }
-
-  private static Request deletionRequest(
-      @Nullable String cluster, String topic, @Nullable Integer partition, boolean force) {
-    return Request.delete("topic", topic, "events")
-        .query("cluster", cluster)
-        .query("partition", partition)
-        .query("force", force ? true : null);
+        send(AdminRequests.deletion(cluster, topic, partition, force).query("all", true)));
   }
 
   /**
@@ -578,7 +568,7 @@ public final class OttlaAdmin implements AutoCloseable {
   public CommittedOffsets resetOffsets(
       @Nullable String cluster, String group, String topic, String to) {
     return commit(
-        resetRequest(cluster, group, topic).field("to", Objects.requireNonNull(to, "to")));
+        AdminRequests.reset(cluster, group, topic).field("to", Objects.requireNonNull(to, "to")));
   }
 
   /**
@@ -595,7 +585,7 @@ public final class OttlaAdmin implements AutoCloseable {
     Map<TopicPartition, Long> partitionOffsets = new LinkedHashMap<>();
     offsets.forEach(
         (partition, offset) -> partitionOffsets.put(new TopicPartition(topic, partition), offset));
-    return commit(resetRequest(cluster, group, topic).offsets(partitionOffsets));
+    return commit(AdminRequests.reset(cluster, group, topic).offsets(partitionOffsets));
   }
 
   /**
@@ -620,13 +610,6 @@ public final class OttlaAdmin implements AutoCloseable {
 
   private CommittedOffsets commit(Request request) {
     return CommittedOffsets.of(send(request));
-  }
-
-  private static Request resetRequest(@Nullable String cluster, String group, String topic) {
-    return Request.post("offset")
-        .field("cluster", cluster)
-        .field("group", group)
-        .field("topic", topic);
   }
 
   /**
