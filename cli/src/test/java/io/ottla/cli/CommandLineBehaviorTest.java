@@ -124,6 +124,7 @@ class CommandLineBehaviorTest {
 
   private static void stubNoTopics(Shell target) {
     target.server.stub("GET /topic", 200, "{\"topics\":[]}");
+    target.server.stub("GET /topic?limit=1", 200, "{\"topics\":[]}");
     target.server.stub("GET /topic?view=summary", 200, "{\"topics\":[]}");
   }
 
@@ -218,6 +219,7 @@ class CommandLineBehaviorTest {
   @Test
   void globalOptionsMayPrecedeCommand() {
     shell.server.stub("GET /topic?cluster=c1", 200, "{\"topics\":[]}");
+    shell.server.stub("GET /topic?cluster=c1&limit=1", 200, "{\"topics\":[]}");
     String url = shell.server.url().toString();
 
     Result list = shell.run("--url", url, "--json", "--cluster=c1", "topic", "list");

@@ -62,6 +62,7 @@ class ConfirmationPromptTest {
           backup now --accept-loss --cluster c | POST /cluster/c/backup
           backup retire c holder | DELETE /backup/c/leases/holder
           backup delete c | DELETE /backup/c
+          node replace 2 | POST /node/2/replace
           """)
   void promptShowsThePlanAndLimitsTheRequestToIt(String command, String request) {
     stubPlan(request, "retention_shortened", false);
@@ -96,7 +97,6 @@ class ConfirmationPromptTest {
         "schedule delete s",
         "incoming-webhook delete w",
         "schema delete s --all --cluster c",
-        "node replace 2",
         "node recover-quorum --execute",
         "node recover-cells --execute",
         "restore c --rewind --at 10m"

@@ -44,6 +44,14 @@ class QueueCommandsTest {
   }
 
   @Test
+  void redriveDoesNotCountWhatTheFilterRemoves() {
+    shell.server.stub("POST /queue/q/redrive", 200, "{\"count\":7,\"filtered\":3}");
+
+    assertThat(shell.run("job", "redrive", "q", "--all", "--yes").err())
+        .contains("jobs requeued: 4", "jobs removed by the queue's filter: 3");
+  }
+
+  @Test
   void changeByConditionsShowsItsCountFirst() {
     shell.stubPlan("POST /queue/q/cancel", "cancel", "This would cancel 7 jobs.");
     shell.server.stub(

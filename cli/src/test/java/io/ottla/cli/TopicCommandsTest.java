@@ -54,6 +54,7 @@ class TopicCommandsTest {
 
   @Test
   void listHidesInternalTopicsByDefault() {
+    shell.server.stub("GET /topic?cluster=c1&limit=1", 200, "{\"topics\":[]}");
     shell.server.stub(
         "GET /topic?cluster=c1", 200, "{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}");
     shell.server.stub(
@@ -75,6 +76,18 @@ class TopicCommandsTest {
     assertThat(all.out()).isEqualTo("{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}\n");
     assertThat(shell.run("topic", "list", "--cluster", "c1", "--json", "--names").err())
         .contains("--names cannot be combined with --json");
+  }
+
+  @Test
+  void listIncludesTheTopicsThatMayOnlyBeRead() {
+    String document = "{\"topics\":[],\"other_topics\":[{\"cluster\":\"c1\",\"name\":\"orders\"}]}";
+    shell.server.stub("GET /topic?view=summary", 200, document);
+    shell.server.stub("GET /topic", 200, document);
+    shell.server.stub("GET /topic?limit=1", 200, document);
+
+    assertThat(shell.run("topic", "list").out()).containsPattern("\norders +c1 +- ");
+    assertThat(shell.run("topic", "list", "--names").out()).isEqualTo("orders\n");
+    assertThat(shell.run("topic", "list", "--json").out()).isEqualTo(document + "\n");
   }
 
   @Test
@@ -235,6 +248,7 @@ class TopicCommandsTest {
   void headerIsBoldOnlyOnTerminalWithoutNoColor() {
     shell.server.stub("GET /topic?view=summary", 200, "{\"topics\":[]}");
     shell.server.stub("GET /topic", 200, "{\"topics\":[]}");
+    shell.server.stub("GET /topic?limit=1", 200, "{\"topics\":[]}");
 
     assertThat(shell.runWithInput("1", "", "topic", "list").out()).startsWith("\u001B[1mTOPIC");
     assertThat(shell.runWithInput("2", "", "topic", "list").out()).startsWith("TOPIC");

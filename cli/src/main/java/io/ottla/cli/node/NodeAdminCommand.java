@@ -7,7 +7,7 @@ import io.ottla.client.wire.Transport;
 abstract class NodeAdminCommand extends RequestCommand {
   @Override
   protected final void execute() {
-    try (Transport transport = new Transport(server())) {
+    try (Transport transport = transport()) {
       run(new NodeAdmin(transport));
     }
   }

@@ -3,8 +3,9 @@ package io.ottla.cli.node;
 import io.ottla.cli.node.DeploymentDescription.UnusedNode;
 import io.ottla.cli.node.DeploymentDescription.WaitingMove;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.PlanOptions;
+import io.ottla.cli.terminal.PlanReview;
 import io.ottla.cli.terminal.Table;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -131,16 +132,11 @@ public final class NodeCommands {
         description = "Peer address of the new node. Required if several are waiting.")
     private @Nullable String peer;
 
-    @Mixin private Confirmation confirmation;
+    @Mixin private PlanOptions planOptions;
 
     @Override
     protected void run(NodeAdmin admin) {
-      confirm(
-          confirmation,
-          () ->
-              "the data of node "
-                  + id
-                  + " will never be used again, even if its machine comes back. Replace it?");
+      reviewNextRequest(PlanReview.always(planOptions));
       printNodes(admin.replaceNode(id, peer));
     }
   }

@@ -346,7 +346,10 @@ public final class JobCommands {
         throw CommandFailure.notFound(
             "no job was " + participle + ", because none of the selected ones is a dead letter");
       }
-      report("jobs " + participle + ": " + result.count(), result.json());
+      report("jobs " + participle + ": " + (result.count() - result.filtered()), result.json());
+      if (result.filtered() > 0) {
+        console().printMessage("jobs removed by the queue's filter: " + result.filtered());
+      }
       for (ChangedJobs.Position job : result.unfinished()) {
         console()
             .printMessage(

@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.ForceOption;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.PlanOptions;
 import io.ottla.cli.terminal.PlanReview;
@@ -13,6 +14,8 @@ import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RemainingEvents;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.admin.TopicDescription;
+import io.ottla.client.wire.Fields;
+import io.ottla.client.wire.Request;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -93,15 +96,27 @@ public final class TopicCommands {
           admin.listTopics(cluster.name()).stream()
               .filter(topic -> internal || !topic.internal())
               .toList();
+      List<Fields> others = listUndescribed();
       if (names.isSet(json())) {
         topics.forEach(topic -> console().printLine(topic.name()));
-      } else {
-        print(
-            jsonList("topics", topics, TopicDescription::json),
-            () ->
-                TopicTables.withTotals(topics, admin.listTopicTotals(cluster.name()))
-                    .print(console()));
+        others.forEach(topic -> console().printLine(topic.text("name")));
+        return;
       }
+      var document = new JsonObject().putArray("topics", topics, TopicDescription::json);
+      if (!others.isEmpty()) {
+        document.putArray("other_topics", others, Fields::json);
+      }
+      print(
+          document.toString(),
+          () ->
+              TopicTables.withTotals(topics, admin.listTopicTotals(cluster.name()), others)
+                  .print(console()));
+    }
+
+    /** Returns the topics that the caller may read or erase, but not describe. */
+    private List<Fields> listUndescribed() {
+      Request firstPage = Request.get("topic").query("cluster", cluster.name()).query("limit", 1);
+      return transport().call(firstPage, Fields::of).objects("other_topics");
     }
   }
 

@@ -8,6 +8,7 @@ import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.PartitionDescription.Replica;
 import io.ottla.client.admin.TopicDescription;
 import io.ottla.client.admin.TopicTotals;
+import io.ottla.client.wire.Fields;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -41,7 +42,8 @@ final class TopicTables {
   }
 
   /** Like {@link #topics}, with the size of one replica, and the lag of the slowest group. */
-  static Table withTotals(List<TopicDescription> topics, List<TopicTotals> totals) {
+  static Table withTotals(
+      List<TopicDescription> topics, List<TopicTotals> totals, List<Fields> undescribed) {
     Map<String, TopicTotals> byId = new HashMap<>();
     totals.forEach(total -> byId.put(total.topicId(), total));
     Table table =
@@ -67,6 +69,10 @@ final class TopicTables {
           Retention.format(topic.retentionMs(), topic.retentionBytes()),
           topic.cleanupPolicy(),
           topic.compression());
+    }
+    for (Fields topic : undescribed) {
+      table.addRow(
+          topic.text("name"), topic.text("cluster"), null, null, null, null, null, null, null);
     }
     return table;
   }

@@ -3,6 +3,7 @@ package io.ottla.http.handler;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
+import io.ottla.http.routing.Plans;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -57,9 +58,12 @@ public final class NodeRoutes {
 
   /** {@code POST /node/{id}/replace}: replaces a lost node with one that is waiting to join. */
   private Reply replace(Request request) {
-    Optional<String> peerAddress = request.fields(Set.of("peer")).text("peer");
+    var fields = request.fields(Plans.fields("peer"));
+    Optional<String> peerAddress = fields.text("peer");
     int id = nodeId(request);
-    return Reply.json(200, services.administerNodes().replace(id, peerAddress));
+    return Plans.reply(
+        fields,
+        consent -> Reply.json(200, services.administerNodes().replace(id, peerAddress, consent)));
   }
 
   /** {@code GET /node}: returns this node's view of all nodes in the deployment. */

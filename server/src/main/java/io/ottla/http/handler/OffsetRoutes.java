@@ -60,16 +60,14 @@ public final class OffsetRoutes {
   private Reply commit(Request request) {
     Fields fields = request.fields(COMMIT_FIELDS);
     OptionalLong consumerId = parseCommittingConsumer(fields);
-    return Plans.reply(
-        fields,
-        consent -> {
-          CommitRequest commitRequest =
-              consumerId.isPresent()
-                  ? parseConsumerCommit(fields, consumerId.getAsLong())
-                  : parseReset(fields, consent);
-          return Reply.json(
-              200, services.commitOffsets(request.permissions()).commit(commitRequest));
-        });
+    CommitOffsets service = services.commitOffsets(request.permissions());
+    if (consumerId.isPresent()) {
+      return Reply.json(200, service.commit(parseConsumerCommit(fields, consumerId.getAsLong())));
+    }
+    CommitRequest.Reset reset = parseReset(fields, Plans.consentOf(fields));
+    return reset.consent() instanceof Consent.DryRun
+        ? Plans.dryRun(service.preview(reset))
+        : Reply.json(200, service.commit(reset));
   }
 
   /** {@code DELETE /offset}: deletes a group's committed offsets in one topic. */
@@ -135,7 +133,7 @@ public final class OffsetRoutes {
         : new CommitRequest.Position(consumerId);
   }
 
-  private static CommitRequest parseReset(Fields fields, Consent consent) {
+  private static CommitRequest.Reset parseReset(Fields fields, Consent consent) {
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
       throw ServiceException.invalid(

@@ -57,13 +57,14 @@ public final class Plans {
     } catch (ServiceException e) {
       Plan plan =
           e.error().plan().filter(_ -> consent instanceof Consent.DryRun).orElseThrow(() -> e);
-      return new Reply.Buffered(
-          200,
-          CONTENT_TYPE,
-          JsonDocument.write(new DryRunJson(plan)).raw('\n'),
-          Map.of(),
-          Optional.empty());
+      return dryRun(new DryRunJson(plan));
     }
+  }
+
+  /** Responds to a dry run with a document that has the field {@code plan}. */
+  public static Reply dryRun(Record document) {
+    return new Reply.Buffered(
+        200, CONTENT_TYPE, JsonDocument.write(document).raw('\n'), Map.of(), Optional.empty());
   }
 
   /** Like {@link #reply}, for a change without a result. */
@@ -77,20 +78,20 @@ public final class Plans {
   }
 
   /**
-   * Checks a change that takes several requests, and whose dry run has a result besides its plan.
-   * Only the request without a cursor is checked, for all pages.
+   * Checks a change that takes several requests, never needs force, and whose dry run has a result
+   * besides its plan. Only the request without a cursor is checked, for all pages.
    *
-   * @return the plan, for a dry run
+   * @return the present plan, for a dry run or a confirmation
    */
   public static Optional<Plan> beforeFirstPage(Fields fields, Preflight preflight) {
     Consent consent = consentOf(fields);
     if (fields.has("cursor")) {
       return Optional.empty();
     }
-    if (consent instanceof Consent.DryRun) {
-      return Optional.of(preflight.plan());
-    }
-    preflight.require(consent);
-    return Optional.empty();
+    return switch (consent) {
+      case Consent.DryRun _ -> Optional.of(preflight.plan());
+      case Consent.Confirmed(String confirmation) -> Optional.of(preflight.confirm(confirmation));
+      case Consent.Default _, Consent.Force _ -> Optional.empty();
+    };
   }
 }

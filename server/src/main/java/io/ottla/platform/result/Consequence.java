@@ -1,5 +1,8 @@
 package io.ottla.platform.result;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.google.common.collect.Maps;
 import java.util.Collection;
@@ -11,12 +14,18 @@ import java.util.Map;
  * One effect of a change, which a client can show without knowing the operation. Immutable.
  *
  * @param count the number of things affected; 1 for an effect that is not counted
- * @param exact false if the count is a lower bound
+ * @param maxCount an upper bound, if the count is only a lower one; or else the same
  * @param names the first {@value #MAX_NAMES} of the affected resources, sorted
  * @param message a sentence with the count and the names, and without advice for any interface
  */
+@JsonPropertyOrder({"kind", "count", "exact"})
 public record Consequence(
-    Kind kind, long count, boolean exact, List<String> names, boolean needsForce, String message) {
+    Kind kind,
+    long count,
+    @JsonIgnore long maxCount,
+    List<String> names,
+    boolean needsForce,
+    String message) {
   private static final int MAX_NAMES = 10;
 
   /** The kinds of effects, as {@code openapi.yaml} describes them. */
@@ -67,17 +76,30 @@ public record Consequence(
   /**
    * A number of things.
    *
+   * @param value a lower bound, unless it equals {@code max}
+   * @param max {@link Long#MAX_VALUE} if it is unknown, which a bounded kind does not allow
    * @param noun in the singular, to which the plural adds an "s"
-   * @param isExact false for a lower bound
    */
-  public record Count(long value, String noun, boolean isExact) {
+  public record Count(long value, long max, String noun) {
+    public Count {
+      max = Math.max(value, max);
+    }
+
     public Count(long value, String noun) {
-      this(value, noun, true);
+      this(value, value, noun);
+    }
+
+    /** Creates a count that is exact, or else has no upper bound. */
+    public Count(long value, String noun, boolean isExact) {
+      this(value, isExact ? value : Long.MAX_VALUE, noun);
     }
 
     @Override
     public String toString() {
-      return (isExact ? "" : "at least ") + value + " " + noun + (value == 1 ? "" : "s");
+      if (max == value || max == Long.MAX_VALUE) {
+        return (max == value ? "" : "at least ") + value + " " + noun + (value == 1 ? "" : "s");
+      }
+      return "between " + value + " and " + max + " " + noun + "s";
     }
   }
 
@@ -92,7 +114,7 @@ public record Consequence(
     int others = sorted.size() - listed.size();
     String text = String.join(", ", listed) + (others > 0 ? " and " + others + " more" : "");
     return new Consequence(
-        kind, count.value(), count.isExact(), listed, false, format.formatted(count, text));
+        kind, count.value(), count.max(), listed, false, format.formatted(count, text));
   }
 
   /** Like the above, for the sum of some counts, and the names of those that are positive. */
@@ -105,12 +127,18 @@ public record Consequence(
 
   /** Returns an effect that is not counted, and needs no force. */
   public static Consequence of(Kind kind, String message) {
-    return new Consequence(kind, 1, true, List.of(), false, message);
+    return new Consequence(kind, 1, 1, List.of(), false, message);
+  }
+
+  /** Returns false if the count is a lower bound. */
+  @JsonProperty
+  public boolean exact() {
+    return count == maxCount;
   }
 
   /** Returns a copy that needs force if the condition holds. */
   public Consequence needsForceIf(boolean condition) {
-    return new Consequence(kind, count, exact, names, condition, message);
+    return new Consequence(kind, count, maxCount, names, condition, message);
   }
 
   /** Returns a copy that needs force. */

@@ -28,11 +28,10 @@ public record Plan(
   /** Creates a plan, without the consequences that affect nothing. */
   public static Plan of(Optional<String> cluster, String action, List<Consequence> candidates) {
     List<Consequence> consequences =
-        candidates.stream().filter(each -> each.count() > 0 || !each.exact()).toList();
+        candidates.stream().filter(each -> each.maxCount() > 0).toList();
     Map<String, Long> limits = new TreeMap<>();
     for (Consequence each : consequences) {
-      limits.merge(
-          keyOf(each), each.exact() ? each.count() : Long.MAX_VALUE, LongMath::saturatedAdd);
+      limits.merge(keyOf(each), each.maxCount(), LongMath::saturatedAdd);
     }
     // The server keeps no plans, so a confirmation carries its limits: ACTION.KEY-COUNT.KEY-COUNT
     String confirmation =
@@ -46,6 +45,11 @@ public record Plan(
         consequences,
         consequences.stream().anyMatch(Consequence::needsForce),
         confirmation);
+  }
+
+  /** Returns the first consequence of a kind. */
+  public Optional<Consequence> find(Consequence.Kind kind) {
+    return consequences.stream().filter(each -> each.kind() == kind).findFirst();
   }
 
   private static String keyOf(Consequence consequence) {
@@ -74,9 +78,10 @@ public record Plan(
           isBounded
               || each.needsForce()
               || each.kind() == Consequence.Kind.EVENTS_DELETED
+              || each.kind() == Consequence.Kind.MAJORITY_LOST
               || each.kind() == Consequence.Kind.NOT_COUNTED;
       if ((isLoss && !remaining.containsKey(keyOf(each)))
-          || (isBounded && remaining.merge(keyOf(each), -each.count(), Long::sum) < 0)) {
+          || (isBounded && remaining.merge(keyOf(each), -each.maxCount(), Long::sum) < 0)) {
         return false;
       }
     }

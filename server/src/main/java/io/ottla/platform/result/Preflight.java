@@ -72,16 +72,22 @@ public final class Preflight {
       case Consent.Default _ -> requireNoForce();
       case Consent.DryRun _ -> throw rejection(plan(), "dry_run", "this is a dry run");
       case Consent.Confirmed(String confirmation) -> {
-        Plan plan = plan();
-        if (!plan.isCoveredBy(confirmation)) {
-          throw rejection(
-              plan,
-              "confirm",
-              "Nothing was changed, because that is not the plan that was confirmed. "
-                  + messagesOf(plan.consequences().stream()));
-        }
+        var _ = confirm(confirmation);
       }
     }
+  }
+
+  /** Like {@link #require} for a confirmation, and returns the present plan, which it covers. */
+  public Plan confirm(String confirmation) {
+    Plan plan = plan();
+    if (!plan.isCoveredBy(confirmation)) {
+      throw rejection(
+          plan,
+          "confirm",
+          "Nothing was changed, because that is not the plan that was confirmed. "
+              + messagesOf(plan.consequences().stream()));
+    }
+    return plan;
   }
 
   private void requireNoForce() {

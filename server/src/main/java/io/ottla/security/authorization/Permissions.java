@@ -293,6 +293,13 @@ public record Permissions(
                 grant -> grant.covers(Action.CONSUME, Optional.of(cluster), Optional.empty()));
   }
 
+  /** Returns whether {@link #allowsNewQueue} is true for any cluster and name. */
+  public boolean allowsSomeNewQueue() {
+    return roleAllows(Action.OPERATE)
+        || grants.stream()
+            .anyMatch(grant -> grant.action() == Action.CONSUME && grant.namesGroups());
+  }
+
   private boolean roleAllows(Action action) {
     return role.isPresent() && role.get().allows(action);
   }

@@ -1,5 +1,8 @@
 package io.ottla.service.admin;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.node.membership.BrokersStatus;
 import io.ottla.cluster.node.membership.BrokersStatus.LocalBrokerStatus;
@@ -16,7 +19,11 @@ import io.ottla.cluster.node.placement.Topology;
 import io.ottla.cluster.node.placement.TopologyCommand;
 import io.ottla.cluster.node.placement.VoterMove;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.Consent;
+import io.ottla.platform.result.Consequence;
+import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -30,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Describes the nodes of the deployment, and replaces, drains and removes them. Thread-safe. */
 public final class AdministerNodes {
@@ -169,12 +177,15 @@ public final class AdministerNodes {
 
   private static long sizeBytes(
       DeploymentView view, BrokerName name, Map<Integer, BrokersStatus> statusByNode) {
+    return statusOf(view, name, statusByNode).map(LocalBrokerStatus::sizeBytes).orElse(0L);
+  }
+
+  private static Optional<LocalBrokerStatus> statusOf(
+      DeploymentView view, BrokerName name, Map<Integer, BrokersStatus> statusByNode) {
     BrokerAssignment assignment = view.topology().assignment(name);
     return statusByNode
         .getOrDefault(assignment.node(), BrokersStatus.NONE)
-        .broker(name, assignment)
-        .map(LocalBrokerStatus::sizeBytes)
-        .orElse(0L);
+        .broker(name, assignment);
   }
 
   private static HostedBroker describeBroker(
@@ -198,7 +209,7 @@ public final class AdministerNodes {
    * @return the updated node list
    * @throws ServiceException for example {@code NODE_IN_USE} if the node is still reachable
    */
-  public NodeList replace(int id, Optional<String> peerAddress) {
+  public NodeList replace(int id, Optional<String> peerAddress, Consent consent) {
     var audit =
         AuditedOperation.begin(OperationType.NODE_REPLACE, Integer.toString(id))
             .with("peer", peerAddress);
@@ -209,11 +220,41 @@ public final class AdministerNodes {
             ErrorCode.NODE_IN_USE,
             "node " + id + " is still reachable and cannot be replaced: stop it first");
       }
+      String fencing =
+          "The data of node %d would never be used again, even if its machine comes back."
+              .formatted(id);
+      new Preflight(Optional.empty(), "replace node " + id)
+          .with(Consequence.of(Kind.DATA_DELETED, fencing))
+          .note(() -> List.of(findNeededBrokers(nodes, id)))
+          .require(consent);
       return commit(
           nodes,
           () -> nodes.controllerClient().replaceNode(id, peerAddress),
           ErrorCode.NOT_ENOUGH_NODES);
     });
+  }
+
+  /** Finds the brokers of an unreachable node whose cells have no majority without them. */
+  private static Consequence findNeededBrokers(Nodes nodes, int id) {
+    DeploymentView view = nodes.quorum().view();
+    Map<Integer, BrokersStatus> statusByNode = nodes.members().brokerStatuses();
+    Predicate<BrokerName> isInSync =
+        name -> statusOf(view, name, statusByNode).filter(LocalBrokerStatus::isInSync).isPresent();
+    Map<String, Long> byCluster =
+        view.brokers().stream()
+            .filter(name -> !name.isVoter() && view.topology().hostOf(name) == id)
+            .filter(name ->
+                !ClusterLayout.cellMembers(name.broker()).stream()
+                    .allMatch(peer ->
+                        peer == name.broker()
+                            || isInSync.test(new BrokerName(name.cluster(), peer))))
+            .collect(groupingBy(name -> clusterName(view, name), counting()));
+    return Consequence.ofEach(
+        Kind.MAJORITY_LOST,
+        byCluster,
+        "cell",
+        "In %s of %s, a second broker is not in sync. Unless it recovers, acknowledged events"
+            + " may be lost with this node's data.");
   }
 
   /**

@@ -2,8 +2,6 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderCallException;
-import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.Consequence;
@@ -12,11 +10,13 @@ import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueCounts;
 import io.ottla.state.queue.QueueState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 
 /**
  * Counts the jobs of a queue or webhook by their events, for one request and in one {@link
@@ -58,17 +58,16 @@ final class FilteredJobs {
     }
     // The search reads the events of all jobs except dead letters.
     var search = new JobSearch(JobSelector.Matching.ALL, /* needsEvents= */ false);
-    var removed = new FilteredJobs(cluster, search, isExcludedBy(after));
-    boolean isComplete =
-        removed.countIn(
-            ServedQueue.of(cluster, before, kept -> after.consumes(kept.topic().name()))
-                .partitions());
-    var count = new Count(removed.count, "unfinished job", isComplete);
+    Count count =
+        new FilteredJobs(cluster, search, isExcludedBy(after))
+            .countIn(
+                ServedQueue.of(cluster, before, kept -> after.consumes(kept.topic().name())),
+                "unfinished job",
+                QueueCounts::unfinished);
     String format =
-        removed.count > 0
+        count.value() > 0
             ? "The new filter would remove %s of %s."
-            : "The new filter may remove unfinished jobs of %2$s, because not all of them could be"
-                + " checked.";
+            : "The new filter may remove %s of %s, because not all of them could be checked.";
     return List.of(
         Consequence.of(Kind.JOBS_FILTERED, count, List.of(before.name()), format).guarded());
   }
@@ -78,9 +77,8 @@ final class FilteredJobs {
    */
   static Count countExcluded(ServedQueue queue, JobSelector.Matching selector) {
     var search = new JobSearch(selector.in(JobState.DEAD), /* needsEvents= */ true);
-    var excluded = new FilteredJobs(queue.cluster(), search, isExcludedBy(queue.queue()));
-    boolean isComplete = excluded.countIn(queue.partitions());
-    return new Count(excluded.count, "dead letter", isComplete || excluded.count == 0);
+    return new FilteredJobs(queue.cluster(), search, isExcludedBy(queue.queue()))
+        .countIn(queue, "dead letter", QueueCounts::dead);
   }
 
   /** Like {@link #countExcluded(ServedQueue, JobSelector.Matching)}, among jobs that were read. */
@@ -105,13 +103,9 @@ final class FilteredJobs {
     var selector =
         new JobSelector.Matching(
             Optional.empty(), Optional.of(key), Optional.empty(), Optional.empty());
-    var waiting =
-        new FilteredJobs(
-            queue.cluster(),
-            new JobSearch(selector, /* needsEvents= */ true),
-            (job, _) -> job.state().isWaiting());
-    boolean isComplete = waiting.countIn(queue.partitions());
-    return new Count(waiting.count, "waiting job", isComplete);
+    var search = new JobSearch(selector, /* needsEvents= */ true);
+    return new FilteredJobs(queue.cluster(), search, (job, _) -> job.state().isWaiting())
+        .countIn(queue, "waiting job", QueueCounts::unfinished);
   }
 
   private static Condition isExcludedBy(Queue queue) {
@@ -121,21 +115,22 @@ final class FilteredJobs {
             filter, job.event().partition().topic().name(), job.event().record());
   }
 
-  /** Returns whether all jobs were examined. Those behind an open transaction cannot be. */
-  private boolean countIn(List<QueuePartition> partitions) {
+  /**
+   * Counts the jobs that meet the condition. Those behind an open transaction cannot be examined.
+   *
+   * @param candidates the upper bound, in case not all jobs are examined
+   */
+  private Count countIn(ServedQueue queue, String noun, ToLongFunction<QueueCounts> candidates) {
     boolean isComplete = true;
-    for (QueuePartition partition : partitions) {
-      var counts =
-          LeaderRetry.call(
-              partition.cluster(), () -> partition.queryOrError(new QueueQuery.CountEvents()));
-      isComplete &= counts.unstable() == 0;
-      if (jobs.read(partition, matcher, reader -> search.search(reader, 0, this::add))
-          != QueueState.NEVER) {
-        return false;
-      }
+    for (QueuePartition partition : queue.partitions()) {
+      isComplete =
+          isComplete
+              && jobs.read(partition, matcher, reader -> search.search(reader, 0, this::add))
+                  == QueueState.NEVER;
     }
-
-    return isComplete;
+    QueueCounts counts = queue.awaitLeaders(ServedQueue::counts);
+    isComplete &= counts.unstable() == 0;
+    return new Count(count, isComplete ? count : candidates.applyAsLong(counts), noun);
   }
 
   private boolean add(JobSearch.Match match) throws IOException {

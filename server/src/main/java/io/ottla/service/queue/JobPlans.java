@@ -4,9 +4,12 @@ import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.platform.result.Consequence;
 import io.ottla.platform.result.Consequence.Count;
 import io.ottla.platform.result.Consequence.Kind;
+import io.ottla.platform.result.Plan;
 import io.ottla.platform.result.Preflight;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.ResendEvents.Resent;
+import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueCounts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,30 +27,25 @@ public final class JobPlans {
 
   private JobPlans() {}
 
-  /** Declares the consequences for the jobs that a request names. */
+  /** Declares the consequences for all selected jobs. */
   public static Preflight of(
-      Jobs jobs,
-      ServedQueue queue,
-      JobSelector.Named selector,
-      JobAction action,
-      ReadLimits limits) {
-    return of(
-        queue,
-        action,
-        "the named jobs",
-        _ -> jobs.dryRun(queue, selector, action, limits),
-        () -> FilteredJobs.countExcluded(queue, jobs.describe(queue, selector, limits).jobs()));
-  }
-
-  /** Declares the consequences for all matching jobs. */
-  public static Preflight of(
-      Jobs jobs, ServedQueue queue, JobSelector.Matching selector, JobAction action) {
-    return of(
-        queue,
-        action,
-        "the matching jobs",
-        from -> jobs.matching().change(queue, selector, action, from, /* isDryRun= */ true),
-        () -> FilteredJobs.countExcluded(queue, selector));
+      Jobs jobs, ServedQueue queue, JobSelector selector, JobAction action, ReadLimits limits) {
+    return switch (selector) {
+      case JobSelector.Named named ->
+          of(
+              queue,
+              action,
+              "the named jobs",
+              _ -> jobs.dryRun(queue, named, action, limits),
+              () -> FilteredJobs.countExcluded(queue, jobs.describe(queue, named, limits).jobs()));
+      case JobSelector.Matching matching ->
+          of(
+              queue,
+              action,
+              "the matching jobs",
+              from -> jobs.matching().dryRun(queue, matching, action, from),
+              () -> FilteredJobs.countExcluded(queue, matching));
+    };
   }
 
   private static Preflight of(
@@ -63,13 +61,13 @@ public final class JobPlans {
             "%s %s of %s".formatted(action.verb(), selection, names.getFirst()));
     preflight.note(() -> {
       List<JobChanges> pages = readPages(dryRun, JobChanges::next);
-      boolean isComplete = pages.getLast().next().isEmpty();
+      long count = sum(pages, JobChanges::count);
+      long max = pages.getLast().next().isEmpty() ? count : countCandidates(queue, action);
       String noun = action instanceof JobAction.Settle ? "dead letter" : "job";
-
       return List.of(
           Consequence.of(
               kindOf(action),
-              new Count(sum(pages, JobChanges::count), noun, isComplete),
+              new Count(count, max, noun),
               names,
               "This would " + action.verb() + " %s of %s."),
           Consequence.of(
@@ -78,9 +76,7 @@ public final class JobPlans {
               names,
               "The state of %s does not allow this."));
     });
-    if (action.equals(JobAction.redrive())
-        && queue.queue().settings().filter().isPresent()
-        && queue.cluster().featureLevel() >= FeatureLevel.V2_0) {
+    if (isFiltered(queue, action)) {
       preflight.note(() ->
           List.of(
               Consequence.of(
@@ -91,6 +87,26 @@ public final class JobPlans {
                       + " match.")));
     }
     return kindOf(action) == Kind.JOBS_CHANGED ? preflight.note(() -> findPause(queue)) : preflight;
+  }
+
+  /** Returns whether the queue's filter judges the jobs again after an action. */
+  public static boolean isFiltered(ServedQueue queue, JobAction action) {
+    return action.equals(JobAction.redrive())
+        && queue.queue().settings().filter().isPresent()
+        && queue.cluster().featureLevel() >= FeatureLevel.V2_0;
+  }
+
+  /** Returns how many jobs a confirmed plan lets an action change: any, if it could not count. */
+  public static long limitOf(Plan plan, JobAction action) {
+    return plan.find(kindOf(action))
+        .map(Consequence::maxCount)
+        .orElse(plan.find(Kind.NOT_COUNTED).isPresent() ? MatchingJobs.NO_LIMIT : 0);
+  }
+
+  private static long countCandidates(ServedQueue queue, JobAction action) {
+    QueueCounts counts = queue.awaitLeaders(ServedQueue::counts);
+    return (action.appliesTo(JobState.DEAD) ? counts.dead() : 0)
+        + (action.appliesTo(JobState.READY) ? counts.unfinished() : 0);
   }
 
   /** Declares the consequences of a resend, given the dry run of each page. */

@@ -33,6 +33,9 @@ import java.util.TreeSet;
  * changed jobs, it returns them and the position of the failure instead of the error.
  */
 public final class MatchingJobs {
+  /** The limit of a change that takes all matching jobs. */
+  public static final long NO_LIMIT = Long.MAX_VALUE;
+
   /** The number of commands or acknowledgements after which a request returns. */
   private static final int MAX_CHANGES = 1000;
 
@@ -100,23 +103,23 @@ public final class MatchingJobs {
     return new Summary(counts, search.unreadable(), next);
   }
 
+  /** Counts the jobs of a page that {@link #change} would change. */
+  public JobChanges dryRun(
+      ServedQueue queue, Matching selector, JobAction action, QueuePosition from) {
+    var change = new Change(queue, selector, action, NO_LIMIT, /* isDryRun= */ true);
+    return change.toResult(forEachPartition(queue, from, change::applyIn));
+  }
+
   /**
    * Changes a page of jobs, durably. Jobs whose state does not allow the change are skipped. All
-   * dead letters are redriven or discarded in one request if the selector has no other condition,
-   * which therefore fails instead of returning a position.
+   * dead letters are redriven or discarded in one request if there is neither a limit nor another
+   * condition. Such a request fails instead of returning a position.
    *
-   * @param isDryRun whether to only count the jobs
+   * @param limit the number of changed jobs at which the whole change ends, or {@link #NO_LIMIT}
    */
   public JobChanges change(
-      ServedQueue queue,
-      Matching selector,
-      JobAction action,
-      QueuePosition from,
-      boolean isDryRun) {
-    var change = new Change(queue, selector, action, isDryRun);
-    if (isDryRun) {
-      return change.toResult(forEachPartition(queue, from, change::applyIn));
-    }
+      ServedQueue queue, Matching selector, JobAction action, QueuePosition from, long limit) {
+    var change = new Change(queue, selector, action, limit, /* isDryRun= */ false);
     var audit = action.describe(queue.beginAudit(action.operation()));
     audit.with("jobs", selector.describe());
     return audit.call(() -> {
@@ -150,6 +153,7 @@ public final class MatchingJobs {
   /** One request to change jobs. Confined to its thread. */
   private final class Change {
     private final JobAction action;
+    private final long limit;
     private final boolean isDryRun;
     private final boolean takesAllDeadLetters;
     private final JobMatcher matcher;
@@ -161,21 +165,28 @@ public final class MatchingJobs {
     private final List<ChangeJob> commands = new ArrayList<>();
 
     private int remainingChanges = MAX_CHANGES;
+    private long selected;
     private long count;
     private long skipped;
 
-    Change(ServedQueue queue, Matching selector, JobAction action, boolean isDryRun) {
+    Change(ServedQueue queue, Matching selector, JobAction action, long limit, boolean isDryRun) {
       boolean settles = action instanceof JobAction.Settle;
       this.action = action;
+      this.limit = limit;
       this.isDryRun = isDryRun;
       this.takesAllDeadLetters =
-          settles && !isDryRun && !selector.readsEvents() && selector.error().isEmpty();
+          settles
+              && !isDryRun
+              && limit == NO_LIMIT
+              && !selector.readsEvents()
+              && selector.error().isEmpty();
       this.matcher = new JobMatcher(queue.cluster());
       this.search = new JobSearch(settles ? selector.in(JobState.DEAD) : selector, !settles);
     }
 
     JobChanges toResult(Optional<QueuePosition> next) {
-      return new JobChanges(count, changed, skipped, List.of(), search.unreadable(), next);
+      return new JobChanges(
+          count, changed, skipped, List.of(), search.unreadable(), next.filter(_ -> count < limit));
     }
 
     long applyIn(QueuePartition partition, long first) {
@@ -216,12 +227,15 @@ public final class MatchingJobs {
         if (commands.isEmpty() && action instanceof JobAction.SetDueTime(long dueMs)) {
           match.job().ifPresent(job -> commands.add(job.toChange(dueMs)));
         }
-      } else if (remainingChanges-- <= 0) {
+      } else if (remainingChanges-- <= 0 || selected >= limit) {
         return false;
       } else if (action instanceof JobAction.Settle(AckType type)) {
-        acks.add(new Ack(type, 0, match.range().first(), match.range().end()));
+        long size = Math.min(match.range().count(), limit - selected);
+        acks.add(new Ack(type, 0, match.range().first(), match.range().first() + size));
+        selected += size;
       } else if (action instanceof JobAction.SetDueTime(long dueMs)) {
         commands.add(match.job().orElseThrow().toChange(dueMs));
+        selected++;
       }
       return true;
     }

@@ -6,6 +6,8 @@ import io.ottla.state.metadata.Schedule;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -170,6 +172,13 @@ public record ResourceChange(
 
   private static Optional<String> display(String field, Map<String, String> values) {
     return Optional.ofNullable(values.get(field))
+        .map(value -> field.equals("retention_hours") ? roundHours(value) : value)
         .map(value -> ManifestFields.isHidden(field) ? "(hidden)" : value);
+  }
+
+  /** With more than three decimals, the exact time is another field: {@code retention.ms}. */
+  private static String roundHours(String text) {
+    var hours = new BigDecimal(text);
+    return hours.scale() > 3 ? "about " + hours.setScale(3, RoundingMode.UP) : text;
   }
 }

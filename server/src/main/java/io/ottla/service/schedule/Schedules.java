@@ -122,6 +122,12 @@ public final class Schedules {
             .allowsTopic(ref.cluster().name(), ref.schedule().topic());
   }
 
+  /** Returns whether the principal may change, run and delete a schedule. */
+  public boolean mayManage(ScheduleRef ref) {
+    return permissions.actsFor(ref.schedule().owner())
+        && publisher.authorization().allowsTopic(ref.cluster().name(), ref.schedule().topic());
+  }
+
   /** Finds a visible schedule in the named cluster, or else in the default cluster. */
   public ScheduleRef find(Optional<String> clusterName, String name) {
     ServingCluster cluster = describer.cluster(clusterName);

@@ -53,8 +53,12 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   public TransactionOutcome initProducer(
       ServingCluster cluster, String transactionalId, InitProducer step) {
     TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
+    Optional<Owner> knownOwner = coordinator.findOwner(transactionalId);
+    if (knownOwner.isEmpty()) {
+      Names.requireAddressable("transactional.id", transactionalId);
+    }
     // An id keeps its owner, or an operator who fences a producer would lock its application out.
-    Owner owner = coordinator.findOwner(transactionalId).orElse(step.owner());
+    Owner owner = knownOwner.orElse(step.owner());
     TransactionOutcome outcome =
         coordinator.submitStep(
             transactionalId, new InitProducer(owner, step.expectedProducer(), step.timeoutMs()));

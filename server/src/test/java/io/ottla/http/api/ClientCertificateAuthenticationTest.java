@@ -157,14 +157,14 @@ class ClientCertificateAuthenticationTest {
     assertThat(requestAs(OPERATOR, "/caller"))
         .contains(
             "{\"name\":\"CN=ops\",\"authentication\":\"certificate\",\"permissions\":[\"operator\"],"
-                + "\"owner\":\"certificate:CN=ops\"}");
+                + "\"owner\":\"certificate:CN=ops\",\"may\":{\"administer\":false,\"operate\":true,");
     assertThat(requestAs(UNLISTED, "/caller"))
         .contains("\"CN=stranger\"", "\"permissions\":[]")
         .endsWith(" 200");
     assertThat(requestAs(UNLISTED, "/caller", "-H", "Authorization: Bearer " + token))
         .contains(
             "{\"name\":\"reader\",\"authentication\":\"token\",\"permissions\":[\"describe:*\"],"
-                + "\"owner\":\"token:reader\"}");
+                + "\"owner\":\"token:reader\",\"may\":{\"administer\":false,\"operate\":false,");
   }
 
   @Test

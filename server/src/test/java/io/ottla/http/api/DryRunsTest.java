@@ -31,7 +31,8 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
 class DryRunsTest {
   /**
    * The operations that delete no events, jobs or offsets, move no keys, and take away no majority
-   * or admin.
+   * or admin. A drain moves a broker only while the rest of its cell is in sync, and keeps its
+   * directory until then. Only a node without brokers can be removed.
    */
   private static final String HARMLESS =
       """
@@ -39,7 +40,7 @@ class DryRunsTest {
       createConsumer heartbeat seek reportFailure transact createQueue takeEvents ackEvents createWebhook testWebhook
       createIncomingWebhook ingest updateIncomingWebhook createSchedule updateSchedule runSchedule createToken upgradeFeatureLevel
       deleteProducers deleteConsumer deleteTransactionalIds deleteIncomingWebhook deleteSchedule
-      removeNode drainNode cancelDrain replaceNode
+      removeNode drainNode cancelDrain
       """;
 
   /**
@@ -71,6 +72,8 @@ class DryRunsTest {
           "SecondServerTest",
           "abortTransaction",
           "RemovedJobsModelTest",
+          "replaceNode",
+          "LostQuorumTest",
           "revokeToken",
           "PermissionsTest");
 

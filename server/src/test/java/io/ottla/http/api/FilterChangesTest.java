@@ -126,7 +126,7 @@ class FilterChangesTest {
   }
 
   @Test
-  void backlogThatIsTooLongToCheckNeedsForce() {
+  void backlogThatIsTooLongToCheckNeedsForceOrAConfirmationOfItsSize() {
     createQueue("");
     for (int batch = 0; batch < 51; batch++) {
       queue.publish("{'value':1},".repeat(999) + "{'value':1}");
@@ -134,7 +134,23 @@ class FilterChangesTest {
 
     assertThat(rejection("/queue/$", "{'filter':'value == 1'}"))
         .contains("not all of them could be checked");
-    assertThat(rejection("/queue/$", "{'filter':'value == 2'}")).contains("would remove at least");
+    String change = "{'filter':'value == 2'}";
+    assertThat(rejection("/queue/$", change)).containsPattern("remove between \\d+ and 51000 ");
+
+    String outgrown = confirmationOf(change);
+    queue.publish("{'value':1}");
+    queue
+        .send("PATCH", "/queue/$?confirm=" + outgrown, change)
+        .problem(409, "data_loss_not_allowed");
+    queue.send("PATCH", "/queue/$?confirm=" + confirmationOf(change), change).ok(200);
+  }
+
+  private String confirmationOf(String change) {
+    return queue
+        .send("PATCH", "/queue/$?dry_run=true", change)
+        .ok(200)
+        .at("/plan/confirmation")
+        .asString();
   }
 
   @Test

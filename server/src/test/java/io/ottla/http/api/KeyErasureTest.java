@@ -277,13 +277,21 @@ class KeyErasureTest {
     return stored;
   }
 
-  /** Completes an erasure, and summarizes its status. */
+  /** Completes an erasure, compares it with its plan, and summarizes its status. */
   private static String erase(ErasableTopic topic, String fields) {
+    JsonNode plan =
+        topic
+            .send("POST", "/topic/t/erasures?dry_run=true", "{" + fields + "}")
+            .ok(200)
+            .get("plan");
     String id =
         topic.send("POST", "/topic/t/erasures", "{" + fields + "}").ok(202).get("id").asString();
     JsonNode status =
         await().until(() -> topic.status(id), each -> each.hasNonNull("completed_at"));
-    return status.required("erased_events") + " erased, " + status.required("state").asString();
+    long erased = status.required("erased_events").asLong();
+    assertThat(PlanAssertions.summarize(plan))
+        .endsWith(erased == 0 ? "nothing_matches=1" : "events_deleted=" + erased);
+    return erased + " erased, " + status.required("state").asString();
   }
 
   /** A publish would encode the same text, so the erasure would complete and miss the events. */

@@ -47,6 +47,7 @@ class LostQuorumTest {
       publish(api, 3);
       eventually(() -> assertThat(api.post("/topic", "{\"name\":\"u\"}").status()).isIn(201, 409));
       nodes.start(1);
+      assertPlanWarnsWhileASecondBrokerIsStopped(api);
       replaceSecondNode(nodes, api);
       nodes.stop(3);
       publish(api, 4);
@@ -89,6 +90,16 @@ class LostQuorumTest {
     }
   }
 
+  private static void assertPlanWarnsWhileASecondBrokerIsStopped(Api api) {
+    eventually(() -> api.post("/cluster/c1/brokers/3/stop?force=true", "{}").ok(200));
+    eventually(() ->
+        assertThat(
+                PlanAssertions.summarize(
+                    api.post("/node/2/replace?dry_run=true", "{}").ok(200).get("plan")))
+            .isEqualTo("data_deleted=1 majority_lost=1"));
+    eventually(() -> api.post("/cluster/c1/brokers/3/start", "{}").ok(200));
+  }
+
   private static void replaceSecondNode(EmbeddedNodes nodes, Api api) throws Exception {
     FutureTask<Boolean> replacement =
         new FutureTask<>(() -> {
@@ -96,7 +107,12 @@ class LostQuorumTest {
           return true;
         });
     Thread.ofPlatform().daemon().start(replacement);
-    eventually(() -> api.post("/node/2/replace", "{}").ok(200));
+    eventually(() ->
+        PlanAssertions.assertPredicts(
+            "replaceNode",
+            query -> api.post("/node/2/replace?" + query, "{}").text(),
+            replacement::isDone,
+            "data_deleted=1"));
     replacement.get();
     nodes.awaitInSync();
   }

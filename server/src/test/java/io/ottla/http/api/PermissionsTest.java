@@ -317,6 +317,16 @@ class PermissionsTest {
   }
 
   @Test
+  void callerSaysWhatItsGrantsAllow() throws Exception {
+    createToken("tenant", Permissions.parse("produce:c*/orders-* consume:orders@*"));
+
+    assertThat(bodyOf("tenant", "GET /caller?cluster=c1&topic=orders-eu"))
+        .contains("\"produce\":true", "\"create_queue\":false", "\"describe_all\":false");
+    assertThat(bodyOf("tenant", "GET /caller?cluster=c1&topic=orders")).doesNotContain("true");
+    assertThat(bodyOf("a", "GET /caller?cluster=c1&topic=orders")).doesNotContain("false");
+  }
+
+  @Test
   void readGrantSeesOnlyTheNamesOfItsTopics() throws Exception {
     createToken("viewer", Permissions.parse("read:orders"));
 

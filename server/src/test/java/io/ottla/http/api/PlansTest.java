@@ -57,6 +57,51 @@ class PlansTest {
   }
 
   @Test
+  void confirmationBoundsAllPagesOfACancellation() {
+    createQueue("");
+    publish(1500);
+    String confirmation =
+        plan("POST", "/queue/$/cancel", "{'all':true}").get("confirmation").asString();
+    JsonNode page =
+        queue.send("POST", "/queue/$/cancel?confirm=" + confirmation, "{'all':true}").ok(200);
+
+    for (int pages = 1; pages < 5 && page.hasNonNull("next_cursor"); pages++) {
+      publish(1000);
+      String next = "{'all':true,'cursor':'" + page.get("next_cursor").asString() + "'}";
+      page = queue.send("POST", "/queue/$/cancel", next).ok(200);
+    }
+
+    assertThat(queue.get("/queue/$").get("cancelled").asInt()).isEqualTo(1500);
+    assertThat(page.hasNonNull("next_cursor")).isFalse();
+  }
+
+  @Test
+  void planShowsAShortRetentionWithoutAnEndlessFraction() {
+    assertThat(plan("PATCH", "/topic/$", "{'retention_ms':60000}").get("action").asString())
+        .endsWith("(retention_hours: about 0.017, configs.retention.ms: 60000)");
+  }
+
+  @Test
+  void dryRunOfAResetShowsEachPartition() {
+    publish(5);
+    queue
+        .send(
+            "POST", "/offset", "{'group':'$-g','topic':'$','offsets':[{'partition':0,'offset':1}]}")
+        .ok(200);
+    queue.send("DELETE", "/topic/$/events?partition=0&before=2", "").ok(200);
+
+    JsonNode dryRun =
+        queue
+            .send("POST", "/offset?dry_run=true", "{'group':'$-g','topic':'$','to':'latest'}")
+            .ok(200);
+
+    assertThat(dryRun.required("partitions").toString().replace('"', '\''))
+        .isEqualTo(
+            "[{'partition':0,'committed':1,'from':2,'to':5,'start_offset':2,'end_offset':5}]");
+    assertThat(PlanAssertions.summarize(dryRun.get("plan"))).isEqualTo("events_skipped=3");
+  }
+
+  @Test
   void confirmationIsForOneChange() {
     queue.send("POST", "/topic", "{'name':'$-old'}").ok(201);
     queue.send("POST", "/queue", "{'name':'$','topics':['$','$-old']}").ok(201);
@@ -126,7 +171,8 @@ class PlansTest {
 
   @Test
   void confirmationDoesNotCoverWhatCanNoLongerBeCounted() {
-    var counted = new Consequence(Kind.JOBS_CHANGED, 7, true, List.of(), false, "7 jobs");
+    var counted =
+        Consequence.of(Kind.JOBS_CHANGED, new Consequence.Count(7, "job"), List.of(), "%s");
     String confirmation =
         new Preflight("c", "cancel").note(() -> List.of(counted)).plan().confirmation();
 
@@ -203,7 +249,8 @@ class PlansTest {
     assertThat(summary("POST", "/queue/$/redrive", selector))
         .isEqualTo("jobs_changed=1 jobs_filtered=1");
 
-    queue.send("POST", "/queue/$/redrive", selector).ok(200);
+    JsonNode result = queue.send("POST", "/queue/$/redrive", selector).ok(200);
+    assertThat(result.path("filtered").asInt(0)).isEqualTo(1);
     queue.awaitFields("dead=0 ready=0 filtered=1");
   }
 

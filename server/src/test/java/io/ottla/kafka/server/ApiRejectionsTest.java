@@ -98,6 +98,7 @@ class ApiRejectionsTest {
         other topics.topic=mine,other | mine/0=TOPIC_AUTHORIZATION_FAILED other/0=NONE
       INIT_PRODUCER_ID
         admin transactionalId= | INVALID_REQUEST
+        admin transactionalId=a/../b | INVALID_REQUEST
         admin transactionTimeoutMs=0 | INVALID_TRANSACTION_TIMEOUT
         admin producerId=999 producerEpoch=5 | PRODUCER_FENCED
         other | TRANSACTIONAL_ID_AUTHORIZATION_FAILED

@@ -16,8 +16,9 @@ record JobPages(List<Fields> pages) {
 
   /** Returns the only response, or else the totals. */
   String json() {
+    String filtered = pages.get(0).has("filtered") ? ",\"filtered\":" + sum("filtered") : "";
     return pages.size() == 1
         ? pages.get(0).json()
-        : "{\"count\":" + sum("count") + ",\"skipped\":" + sum("skipped") + "}";
+        : "{\"count\":" + sum("count") + ",\"skipped\":" + sum("skipped") + filtered + "}";
   }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a destructive request would do, according to its dry run. Immutable.
  *
- * @param cluster null for tokens, backups and offline clusters
+ * @param cluster null for tokens, nodes, backups and offline clusters
  * @param action an imperative phrase, such as {@code delete topic orders}
  * @param consequences empty if nothing is at stake
  * @param needsForce whether the request fails unless it is forced or confirmed

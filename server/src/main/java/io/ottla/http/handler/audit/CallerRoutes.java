@@ -13,6 +13,7 @@ import io.ottla.security.audit.AuditEntry;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
@@ -48,11 +49,35 @@ public final class CallerRoutes {
    * @param permissions the role and grants, in configuration syntax; empty if the principal has no
    *     permissions
    */
-  record CallerJson(String name, String authentication, List<String> permissions, String owner) {}
+  record CallerJson(
+      String name, String authentication, List<String> permissions, String owner, MayJson may) {}
+
+  /** What a user interface may offer, so that it need not interpret grants. */
+  record MayJson(
+      boolean administer,
+      boolean operate,
+      boolean describeAll,
+      boolean createQueue,
+      boolean createWebhook,
+      boolean register,
+      boolean produce,
+      boolean erase) {
+    static MayJson of(Permissions permissions, Optional<String> cluster, Optional<String> topic) {
+      return new MayJson(
+          permissions.allows(ADMINISTER),
+          permissions.allows(Action.OPERATE),
+          permissions.allowsInAllGroups(Action.DESCRIBE),
+          permissions.allowsSomeNewQueue(),
+          permissions.allows(Action.MANAGE_WEBHOOK),
+          permissions.allows(Action.REGISTER),
+          permissions.allows(Action.PRODUCE, cluster, topic),
+          permissions.allows(Action.ERASE, cluster, topic));
+    }
+  }
 
   /** {@code GET /caller}: returns the authenticated principal and its permissions. */
   private Reply describe(Request request) {
-    request.fields(Set.of());
+    Fields fields = request.fields(Set.of("cluster", "topic"));
     Principal principal = request.principal();
     return Reply.json(
         200,
@@ -60,7 +85,8 @@ public final class CallerRoutes {
             principal.name(),
             principal.authentication().text(),
             formatPermissions(principal.permissions()),
-            principal.permissions().owner().id()));
+            principal.permissions().owner().id(),
+            MayJson.of(principal.permissions(), fields.text("cluster"), fields.text("topic"))));
   }
 
   private static List<String> formatPermissions(Permissions permissions) {

@@ -83,6 +83,7 @@ public final class QueueRoutes {
       boolean paused,
       boolean webhook,
       String owner,
+      boolean mayManage,
       QueueHealth status,
       Optional<Instant> lastWorkerAt,
       @JsonUnwrapped CountsJson sums,
@@ -113,6 +114,7 @@ public final class QueueRoutes {
           settings.paused(),
           queue.webhook().isPresent(),
           queue.owner().id(),
+          services.queues(permissions, MANAGE_QUEUE).mayManage(servedQueue),
           servedQueue.awaitLeaders(served -> QueueHealth.of(served, counts)),
           Optional.of(lastSeen.workerMs())
               .filter(timeMs -> timeMs > 0 && queue.webhook().isEmpty())

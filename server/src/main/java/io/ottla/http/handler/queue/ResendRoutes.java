@@ -86,7 +86,7 @@ public final class ResendRoutes {
             resent.cancelled(),
             resent.maybeCancelled(),
             resent.next().map(QueuePosition::key).map(paging::cursorOf),
-            plan));
+            plan.filter(_ -> isDryRun)));
   }
 
   private static Resent resend(

@@ -62,6 +62,7 @@ public final class ScheduleRoutes {
       Optional<Map<String, String>> headers,
       boolean paused,
       String owner,
+      boolean mayManage,
       List<Instant> nextTimes,
       Optional<EventJson> lastEvent,
       Optional<String> error) {
@@ -80,6 +81,7 @@ public final class ScheduleRoutes {
           readable.map(Schedule::headers),
           schedule.paused(),
           schedule.owner().id(),
+          schedules.mayManage(status.ref()),
           status.nextTimes(),
           status.progress().lastEvent().map(EventJson::of),
           status.error());

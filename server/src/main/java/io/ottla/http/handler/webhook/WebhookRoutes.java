@@ -101,6 +101,7 @@ public final class WebhookRoutes {
       boolean restricted,
       boolean strictFilter,
       String state,
+      String condition,
       long loggedAttempts,
       Optional<Double> successRate,
       Optional<AttemptJson> lastAttempt) {}
@@ -126,8 +127,9 @@ public final class WebhookRoutes {
     Optional<Webhook> confidential = Optional.ofNullable(endpoints.get(queue.queue().id()));
     boolean isManager = confidential.isPresent();
     AttemptPage log = logs.getOrDefault(queue.queue().id(), AttemptPage.EMPTY);
+    QueueJson queueJson = QueueJson.of(services, request.permissions(), queue, isChange);
     return new WebhookJson(
-        QueueJson.of(services, request.permissions(), queue, isChange),
+        queueJson,
         confidential.map(Webhook::url),
         confidential.map(Webhook::secrets).map(List::getFirst),
         confidential.map(Webhook::headers),
@@ -136,6 +138,7 @@ public final class WebhookRoutes {
         webhook.restricted(),
         queue.queue().hasStrictFilter(),
         state.text(),
+        WebhookSummary.conditionOf(queueJson.status(), state),
         log.total(),
         log.total() == 0 ? Optional.empty() : Optional.of((double) log.succeeded() / log.total()),
         log.newest().stream().findFirst().map(match -> AttemptJson.of(queue, match, isManager)));

@@ -75,11 +75,12 @@ final class WebhookSummary {
       lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
       total = total.plus(counts);
     }
-    QueueHealth health = QueueHealth.of(webhook, total);
-    String condition =
-        state == WebhookState.SENDING || health.isLoss() ? conditionOf(health) : state.text();
-    conditionsById.put(webhook.queue().id(), condition);
+    conditionsById.put(webhook.queue().id(), conditionOf(QueueHealth.of(webhook, total), state));
     backlog += backlogOf(total);
+  }
+
+  static String conditionOf(QueueHealth health, WebhookState state) {
+    return state == WebhookState.SENDING || health.isLoss() ? conditionOf(health) : state.text();
   }
 
   private static String conditionOf(QueueHealth health) {

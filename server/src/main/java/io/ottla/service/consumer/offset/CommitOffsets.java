@@ -90,6 +90,11 @@ public final class CommitOffsets {
     }
   }
 
+  /** Returns what a reset would do. Blocks. */
+  public OffsetPlans.ResetPreview preview(CommitRequest.Reset reset) {
+    return resetOffsets.preview(reset);
+  }
+
   private static CommitResult execute(PlannedCommit plan) {
     return plan.result(plan.runtime().decide(plan.operation()).value());
   }

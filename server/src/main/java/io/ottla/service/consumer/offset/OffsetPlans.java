@@ -6,6 +6,7 @@ import io.ottla.platform.result.Consequence;
 import io.ottla.platform.result.Consequence.Count;
 import io.ottla.platform.result.Consequence.Kind;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Plan;
 import io.ottla.platform.result.Preflight;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.CoordinatorErrors;
@@ -17,10 +18,12 @@ import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Declares the consequences of changing a group's committed offsets. Stateless. */
@@ -58,32 +61,62 @@ public final class OffsetPlans {
         });
   }
 
-  /** Declares a reset. A partition without a committed offset counts from its start. */
-  static Preflight ofReset(
+  /**
+   * What a reset does in one partition.
+   *
+   * @param from the offset at which the group would continue without the reset. That is the start
+   *     if it has no committed offset
+   * @param to the offset at which it would continue after the reset
+   */
+  public record Move(
+      int partition,
+      Optional<Long> committed,
+      long from,
+      long to,
+      long startOffset,
+      long endOffset) {}
+
+  /** The dry run of a reset. This is also the HTTP response. */
+  public record ResetPreview(Plan plan, List<Move> partitions) {}
+
+  /** Returns the moves of a reset, or fails if the group has active members. */
+  static List<Move> findMoves(
       ServingCluster cluster,
       String name,
-      String topic,
       Map<TopicPartition, OffsetToCommit> targets,
       LogBounds bounds) {
+    Group group = find(cluster, name).orElse(Group.empty(name));
+    requireIdle(group, _ -> true);
+    List<Move> moves = new ArrayList<>();
+    targets.forEach((partition, target) -> {
+      LogBounds.Bounds range =
+          bounds
+              .of(partition)
+              .orElseThrow(() -> CoordinatorErrors.noLeader(target.topic()).exception());
+      Optional<Long> committed = group.offset(partition).map(CommittedOffset::offset);
+      long start = range.startOffset();
+      long end = range.endOffset();
+      moves.add(
+          new Move(
+              partition.partition(),
+              committed,
+              Math.clamp(committed.orElse(start), start, end),
+              Math.clamp(target.offset(), start, end),
+              start,
+              end));
+    });
+    return moves;
+  }
+
+  /** Declares a reset. */
+  static Preflight ofReset(
+      ServingCluster cluster, String name, String topic, Supplier<List<Move>> findMoves) {
     return new Preflight(
             cluster.name(), "reset the offsets of group " + name + " in topic " + topic)
         .note(() -> {
-          Group group = find(cluster, name).orElse(Group.empty(name));
-          requireIdle(group, _ -> true);
-          long skipped = 0;
-          long repeated = 0;
-          for (var target : targets.entrySet()) {
-            LogBounds.Bounds range =
-                bounds
-                    .of(target.getKey())
-                    .orElseThrow(() -> CoordinatorErrors.noLeader(topic).exception());
-            long from = group.offset(target.getKey()).map(CommittedOffset::offset).orElse(0L);
-            long distance =
-                Math.clamp(target.getValue().offset(), range.startOffset(), range.endOffset())
-                    - Math.clamp(from, range.startOffset(), range.endOffset());
-            skipped += Math.max(0, distance);
-            repeated += Math.max(0, -distance);
-          }
+          List<Move> moves = findMoves.get();
+          long skipped = moves.stream().mapToLong(move -> Math.max(0, move.to - move.from)).sum();
+          long repeated = moves.stream().mapToLong(move -> Math.max(0, move.from - move.to)).sum();
           return List.of(
               ofSkip(name, skipped),
               Consequence.of(

@@ -45,7 +45,17 @@ final class ResetOffsets {
     return audit.call(() -> reset(request, audit));
   }
 
-  private CommitResult reset(CommitRequest.Reset request, AuditedOperation audit) {
+  OffsetPlans.ResetPreview preview(CommitRequest.Reset request) {
+    TopicRef topic = resolveTopic(request);
+    ServingCluster cluster = topic.cluster();
+    var targets = resolveTargets(topic, request);
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
+    var moves = OffsetPlans.findMoves(cluster, request.group(), targets, bounds);
+    return new OffsetPlans.ResetPreview(
+        OffsetPlans.ofReset(cluster, request.group(), request.topic(), () -> moves).plan(), moves);
+  }
+
+  private TopicRef resolveTopic(CommitRequest.Reset request) {
     if (!Names.isLabel(request.group())) {
       throw ServiceException.invalid("group", "group must have 1 to 249 printable characters");
     }
@@ -55,17 +65,22 @@ final class ResetOffsets {
           "group %s does not exist: there is no such standalone consumer"
               .formatted(request.group()));
     }
-    TopicRef topic =
-        GroupAuthorization.resolveTopic(
-            resolver, request.cluster(), request.topic(), request.group());
+    return GroupAuthorization.resolveTopic(
+        resolver, request.cluster(), request.topic(), request.group());
+  }
+
+  private CommitResult reset(CommitRequest.Reset request, AuditedOperation audit) {
+    TopicRef topic = resolveTopic(request);
     ServingCluster cluster = topic.cluster();
     audit.in(cluster.name());
-    ConsumerRegistration.checkUsableName(cluster, request.group());
-    SortedMap<TopicPartition, OffsetToCommit> targets =
-        LeaderRetry.call(cluster, () -> resolveTargets(topic, request));
+    SortedMap<TopicPartition, OffsetToCommit> targets = resolveTargets(topic, request);
     OffsetAudit.addOffsets(audit, targets, OffsetToCommit::topic, OffsetToCommit::offset);
     LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
-    OffsetPlans.ofReset(cluster, request.group(), request.topic(), targets, bounds)
+    OffsetPlans.ofReset(
+            cluster,
+            request.group(),
+            request.topic(),
+            () -> OffsetPlans.findMoves(cluster, request.group(), targets, bounds))
         .require(request.consent());
     var reset = new GroupRequest.Reset(request.group(), targets);
     GroupReply.Committed reply =
@@ -98,8 +113,10 @@ final class ResetOffsets {
 
   private static SortedMap<TopicPartition, OffsetToCommit> resolveTargets(
       TopicRef topicRef, CommitRequest.Reset request) {
+    ConsumerRegistration.checkUsableName(topicRef.cluster(), request.group());
     return request.to().isPresent()
-        ? resolveForAllPartitions(topicRef, request.to().get())
+        ? LeaderRetry.call(
+            topicRef.cluster(), () -> resolveForAllPartitions(topicRef, request.to().get()))
         : CommitOffsets.resolveTargets(
             request.offsets(),
             name -> {

@@ -5914,6 +5914,8 @@ paths:
               additionalProperties: false
               properties:
                 peer: {type: string, description: The peer address of the new node. Required if several are waiting.}
+                dry_run: {x-stability: experimental, $ref: '#/components/schemas/DryRun'}
+                confirm: {x-stability: experimental, $ref: '#/components/schemas/Confirm'}
             example: {peer: '10.0.0.4:9091'}
       responses:
         '200':
@@ -5921,6 +5923,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Nodes'}
+            application/vnd.ottla.plan+json:
+              schema: {$ref: '#/components/schemas/DryRunResult'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -5931,11 +5935,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [node_not_found]
         '409':
-          description: '`node_in_use`: the node is still reachable'
+          description: '`node_in_use`: the node is still reachable. `data_loss_not_allowed`: the plan exceeds the one that was confirmed.'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [node_in_use]
+              x-codes: [data_loss_not_allowed, node_in_use]
         '422':
           description: '`not_enough_nodes`: no new node is waiting to join, or `peer` must select one of those that are'
           content:
@@ -6194,6 +6198,9 @@ paths:
       tags: [Operating]
       x-stability: experimental
       summary: Get the authenticated principal and its permissions
+      parameters:
+        - {name: cluster, in: query, description: Restricts `may.produce` and `may.erase` to this cluster, schema: {type: string}}
+        - {name: topic, in: query, description: Restricts `may.produce` and `may.erase` to this topic, schema: {type: string}}
       responses:
         '200':
           description: The principal
@@ -6201,7 +6208,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [name, authentication, permissions, owner]
+                required: [name, authentication, permissions, owner, may]
                 properties:
                   name: {description: The name of the token or certificate; `anybody` if authentication is disabled, type: string}
                   owner: {$ref: '#/components/schemas/Owner'}
@@ -6217,7 +6224,25 @@ paths:
                     description: 'The permissions: a role, grants such as `produce:orders-*`, or both. May be empty.'
                     type: array
                     items: {type: string}
-              example: {name: web, authentication: token, permissions: ['produce:orders-*'], owner: 'token:web'}
+                  may:
+                    description: What the permissions allow on at least one resource, whether or not it exists
+                    type: object
+                    required: [administer, operate, describe_all, create_queue, create_webhook, register, produce, erase]
+                    properties:
+                      administer: {description: Manage tokens, type: boolean}
+                      operate: {description: 'Manage clusters, topics and groups', type: boolean}
+                      describe_all: {description: 'See all topics, groups and queues, so that no list omits any', type: boolean}
+                      create_queue: {description: Create a queue, type: boolean}
+                      create_webhook: {description: Create an outgoing webhook, type: boolean}
+                      register: {description: Register a schema, type: boolean}
+                      produce: {description: 'Publish, and create a schedule', type: boolean}
+                      erase: {description: Erase the events of a key, type: boolean}
+              example:
+                name: web
+                authentication: token
+                permissions: ['produce:orders-*']
+                owner: 'token:web'
+                may: {administer: false, operate: false, describe_all: false, create_queue: false, create_webhook: false, register: false, produce: true, erase: false}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -7784,6 +7809,19 @@ components:
       required: [plan]
       properties:
         plan: {$ref: '#/components/schemas/Plan'}
+        partitions:
+          description: Only for the reset of a group, what it does in each partition
+          type: array
+          items:
+            type: object
+            required: [partition, committed, from, to, start_offset, end_offset]
+            properties:
+              partition: {type: integer}
+              committed: {description: The committed offset; null if there is none, type: [integer, 'null'], format: int64}
+              from: {description: The offset at which the group would continue without the reset, type: integer, format: int64}
+              to: {description: The offset at which it would continue after the reset, type: integer, format: int64}
+              start_offset: {type: integer, format: int64}
+              end_offset: {type: integer, format: int64}
 
     Plan:
       x-stability: experimental
@@ -7791,14 +7829,15 @@ components:
       type: object
       required: [cluster, action, consequences, needs_force, confirmation]
       properties:
-        cluster: {description: 'Null for tokens, backups and offline clusters', type: [string, 'null']}
+        cluster: {description: 'Null for tokens, nodes, backups and offline clusters', type: [string, 'null']}
         action: {description: An imperative phrase, type: string, examples: [delete topic orders]}
         consequences: {description: Empty if nothing is at stake, type: array, items: {$ref: '#/components/schemas/Consequence'}}
         needs_force: {description: Whether the request needs `force` or `confirm`, type: boolean}
         confirmation:
           description: |
             Opaque. With it as `confirm`, the request fails if its action differs, it has another kind of loss, or it affects more jobs, dead
-            letters or committed offsets. Counts of events may grow.
+            letters or committed offsets. Counts of events may grow. If a count of jobs is not exact, the upper bound in its message applies.
+            A confirmed change of jobs ends at the confirmed number, over all its pages.
           type: string
 
     Consequence:
@@ -8888,6 +8927,7 @@ components:
         headers: {$ref: '#/components/schemas/ScheduleHeaders'}
         paused: {description: Whether the schedule's times pass without an event, type: boolean}
         owner: {$ref: '#/components/schemas/Owner'}
+        may_manage: {x-stability: experimental, description: 'Whether the caller may change, run and delete the schedule', type: boolean}
         next_times: {description: The next three times; empty while paused, type: array, maxItems: 3, items: {type: string, format: date-time}}
         last_event:
           description: The latest event, also from a manual run; null if there is none
@@ -9101,6 +9141,7 @@ components:
         name: {type: string}
         cluster: {type: string}
         owner: {$ref: '#/components/schemas/Owner'}
+        may_manage: {x-stability: experimental, description: Whether the caller may change it and its jobs, type: boolean}
         topics: {type: array, items: {type: string}}
         lease_ms: {type: integer}
         max_deliveries: {type: integer}
@@ -9522,6 +9563,13 @@ components:
       required: [count, skipped, next_cursor]
       properties:
         count: {description: 'The number of jobs that this request has redriven or discarded, or that a dry run would', type: integer, format: int64}
+        filtered:
+          x-stability: experimental
+          description: |
+            On the first page of a redrive, how many dead letters of all pages the queue's filter removes without running them. Absent if there
+            are none. Only the first 50,000 are examined.
+          type: integer
+          format: int64
         skipped: {description: The number of jobs that were selected by id or position and are not dead letters, type: integer, format: int64}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
         unfinished:
@@ -9676,6 +9724,7 @@ components:
         name: {type: string}
         cluster: {type: string}
         owner: {$ref: '#/components/schemas/Owner'}
+        may_manage: {x-stability: experimental, description: Whether the caller may change it and its jobs, type: boolean}
         topics: {type: array, items: {type: string}}
         lease_ms: {x-stability: experimental, type: integer}
         max_deliveries: {type: integer}
@@ -9731,6 +9780,7 @@ components:
           description: Whether the filter does not match where it needs a missing field, as for one that was set below feature level 2
           type: boolean
           x-stability: experimental
+        condition: {x-stability: experimental, description: 'Combines `status` and `state`, as the parameter `condition` of the list does', type: string}
         logged_attempts: {x-stability: experimental, description: The number of attempts in the attempt log, type: integer}
         success_rate: {x-stability: experimental, description: The fraction of the logged attempts that succeeded, type: [number, 'null']}
         last_attempt: {oneOf: [{$ref: '#/components/schemas/DeliveryAttempt'}, {type: 'null'}]}
