@@ -7,7 +7,7 @@ import { number, time, timeToSecond } from './format.js';
 import { fetchJobs, JobLink, jobName } from './job.js';
 import { NO_POLLING, useLive } from './live.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
-import { canManageQueue } from './permissions.js';
+import { canManage } from './permissions.js';
 import { h, useState } from './preact.js';
 import { whilePaused } from './queue-limits.js';
 import { resend, resendRangeCommand } from './resend.js';
@@ -37,7 +37,7 @@ function resendButton(commands, webhook, attempt) {
     submitLabel: 'Resend the event',
     perform,
   };
-  return !attempt.test && canManageQueue(webhook) && commands.button('Resend', command);
+  return !attempt.test && canManage(webhook) && commands.button('Resend', command);
 }
 
 function Result({ attempt }) {
@@ -88,7 +88,7 @@ export function Attempts({ webhook, onChange }) {
     h('button', { key: name, type: 'button', 'aria-pressed': name === outcome, onClick: () => updateQuery({ outcome: name }) }, text);
   const buttons = [
     h('div', { class: 'choices', role: 'group', 'aria-label': 'Outcome' }, OUTCOMES.map(outcomeButton)),
-    canManageQueue(webhook) && commands.button('Resend a time range', resendRangeCommand(webhook)),
+    canManage(webhook) && commands.button('Resend a time range', resendRangeCommand(webhook)),
   ];
   return [
     // Like the URL, event ids are visible only to those who manage the webhook.

@@ -3,6 +3,7 @@
 import { getAll } from './api.js';
 import { memberName, time } from './format.js';
 import { useLive } from './live.js';
+import { noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { link } from './route.js';
 import { Table } from './table.js';
@@ -48,7 +49,7 @@ function ConsumerList() {
       defaultSort: '-seen',
       search: (consumer) =>
         `${consumer.member_id} ${consumer.group} ${consumer.client_id ?? ''} ${consumer.address ?? ''} ${consumer.topics.join(' ')}`,
-      empty: 'No consumers yet.',
+      empty: noneYet('consumers'),
     }),
   );
 }

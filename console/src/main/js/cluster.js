@@ -7,7 +7,7 @@ import { DeleteSection } from './delete.js';
 import { retention } from './format.js';
 import { Limits } from './limits.js';
 import { useLive, useReloadOn } from './live.js';
-import { canOperate } from './permissions.js';
+import { canOperate, noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { Problems } from './problems.js';
 import { QuarantinedDirectories } from './quarantine.js';
@@ -127,7 +127,7 @@ function Brokers({ cluster, isStale, reload }) {
   const commands = useCommands(reload);
   const { name, brokers, topics } = cluster;
   const shown = (topics ?? []).filter((topic) => topic.name !== '__consumer_offsets');
-  const hint = shown.length === 0 ? 'No topics yet.' : 'Each broker has a replica of the numbered partitions, and leads some of them.';
+  const hint = shown.length === 0 ? noneYet('topics') : 'Each broker has a replica of the numbered partitions, and leads some of them.';
   return h(
     Section,
     { title: 'Brokers' },

@@ -31,6 +31,11 @@ function PlanSummary({ plan, takesFocus }) {
   );
 }
 
+/** Without a confirmation, a request has no bound. It is forced only if the user has seen something that needs force. */
+function unboundedGuard(plan) {
+  return plan.needs_force ? { force: true } : {};
+}
+
 /**
  * Holds the state of a `Confirmation`. A plan belongs to the inputs for which it was fetched, and is gone as soon as they change. If the
  * server refuses a confirmation, its present plan replaces the old one.
@@ -63,11 +68,11 @@ export function useConfirmation({ inputs, plan: fetchPlan, perform, isPlannedAtO
         : execute({ confirm: next.confirmation }));
     }
   };
-  const [run, state] = useAction((force) => {
+  const [run, state] = useAction((isUnbounded) => {
     if (!fetchPlan) {
       return perform({});
     }
-    return plan ? execute(force ? { force } : { confirm: plan.confirmation }) : preview();
+    return plan ? execute(isUnbounded ? unboundedGuard(plan) : { confirm: plan.confirmation }) : preview();
   });
   useEffect(() => void (fetchPlan && isPlannedAtOnce && run()), [inputs]);
   return { plan, isOutdated, isPlannedAtOnce, hasPlan: Boolean(fetchPlan), run, state };
@@ -87,15 +92,14 @@ export function Confirmation({ confirmation, submitLabel, confirmLabel = submitL
   const isConfirming = Boolean(plan) || !hasPlan;
   const isBlocked = isDisabled || (isConfirming && Boolean(name) && typed.trim() !== name.trim());
   const label = isConfirming ? confirmLabel : isPlannedAtOnce ? 'Check again' : submitLabel;
+  const unbounded = { type: 'button', class: 'danger', disabled: isBlocked, onClick: () => state.isRunning || run(true) };
+  const alternative = isOutdated && canForce && h('button', unbounded, `${confirmLabel}, even if they grow`);
   return h(
     Form,
-    { submitLabel: label, kind: plan?.needs_force ? 'danger' : isConfirming ? kind : '', run, state, isDisabled: isBlocked },
+    { submitLabel: label, kind: plan?.needs_force ? 'danger' : isConfirming ? kind : '', run, state, isDisabled: isBlocked, alternative },
     children,
     isOutdated && h(Notice, { tone: 'warning' }, 'Nothing was changed, because the consequences have grown. Check them again.'),
     plan && h(PlanSummary, { plan, takesFocus: !isPlannedAtOnce || Boolean(isOutdated) }),
     name && (isConfirming || isPlannedAtOnce) && h(Field, { label: `Type ${name} to confirm`, value: typed, onInput: setTyped }),
-    isOutdated &&
-      canForce &&
-      h('button', { type: 'button', class: 'danger', disabled: isBlocked, onClick: () => run(true) }, `${confirmLabel}, even if they grow`),
   );
 }

@@ -63,10 +63,10 @@ function oldestEvents(topic, request) {
     }
     return total;
   };
-  const perform = async (share, { force, confirm }) => {
+  const perform = async (share, { confirm }) => {
     let deleted = 0;
     for (const [index, range] of rangesOf(share).entries()) {
-      await send(range, force ? { force } : { confirm: confirm[index] }).catch((problem) => {
+      await send(range, { confirm: confirm[index] }).catch((problem) => {
         const progress = `Stopped at partition ${range.partition}, after deleting ${pluralize(deleted, 'event')}.`;
         throw new Error(`${progress} ${capitalize(problem.message)}`);
       });

@@ -5,7 +5,7 @@ import { curl } from './curl.js';
 import { bytes, fromBase64, time, truncate } from './format.js';
 import { parseTree, prettyPrint } from './json.js';
 import { NO_POLLING, useLive } from './live.js';
-import { canOperate, canProduce } from './permissions.js';
+import { canOperate, useTopicPermissions } from './permissions.js';
 import { h, useState } from './preact.js';
 import { link, navigate } from './route.js';
 import { searchPage } from './search.js';
@@ -102,6 +102,7 @@ function Details({ event, cluster, topic }) {
       .at(-1)?.value ?? '';
   const keyLink = link(['topic', cluster, topic], { key_of: eventRef(event) });
   const queues = useLive((signal) => getAll('/queue', 'queues', { cluster, topic, webhooks: false }, signal), [], NO_POLLING).value?.queues;
+  const { canProduce } = useTopicPermissions(cluster, topic);
   const republish = () => {
     draft = event;
     navigate(['topic', cluster, topic, 'produce']);
@@ -130,7 +131,7 @@ function Details({ event, cluster, topic }) {
       { class: 'actions' },
       h(CopyButton, { text: new URL(link(['topic', cluster, topic], { event: eventRef(event) }), location.href).href }, 'Copy link'),
       h(CopyButton, { text: () => curlFor(event, cluster, topic) }, 'Copy as curl'),
-      canProduce(cluster, topic) && h('button', { type: 'button', onClick: republish }, 'Edit and republish'),
+      canProduce && h('button', { type: 'button', onClick: republish }, 'Edit and republish'),
       canOperate() &&
         h('button', { type: 'button', 'aria-expanded': isSkipping, onClick: () => setSkipping(!isSkipping) }, 'Skip for a group…'),
     ),

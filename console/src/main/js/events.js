@@ -8,7 +8,7 @@ import { EventList, FilterErrors } from './event-list.js';
 import { EventDialog, fetchEvent, Key } from './event.js';
 import { number, pluralize, time } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
-import { canErase } from './permissions.js';
+import { useTopicPermissions } from './permissions.js';
 import { h, useEffect, useLayoutEffect, useMemo, useRef, useState } from './preact.js';
 import { link, navigate, pushQuery, updateQuery, useRoute } from './route.js';
 import { exportEvents, searchPage } from './search.js';
@@ -63,6 +63,7 @@ async function fetchKey(cluster, topic, reference, signal) {
 
 /** The events of one key. The URL refers to one of them, so that the browser's history does not keep an erased key. */
 function EventsOfKey({ cluster, topic, reference }) {
+  const { canErase } = useTopicPermissions(cluster, topic);
   const commands = useCommands();
   const erase = (text, base64) => {
     const values = text === null ? { key: base64, encoding: 'Base64' } : { key: text, encoding: 'Text' };
@@ -78,7 +79,7 @@ function EventsOfKey({ cluster, topic, reference }) {
         'div',
         { class: 'actions' },
         h('a', { href: link(['topic', cluster, topic]) }, 'All keys'),
-        canErase(cluster, topic) && commands.button('Erase this key', erase(text, base64), { class: 'danger' }),
+        canErase && commands.button('Erase this key', erase(text, base64), { class: 'danger' }),
       ),
     ),
     h(SearchResults, { cluster, topic, filters: { key_base64: base64 } }),

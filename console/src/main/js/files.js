@@ -3,7 +3,7 @@
 import { Problem, send } from './api.js';
 import { number, pluralize } from './format.js';
 import { useAction, useIdempotencyKey } from './live.js';
-import { canProduce } from './permissions.js';
+import { useTopicPermissions } from './permissions.js';
 import { h, useState } from './preact.js';
 import { parseTime, TimeField } from './times.js';
 import { Field, Form, Notice, Section, useFields } from './ui.js';
@@ -31,8 +31,9 @@ const EXPORT_FORMATS = [
 
 /** The tab for both directions. */
 export function Files({ cluster, topic }) {
+  const { canProduce } = useTopicPermissions(cluster, topic);
   return [
-    canProduce(cluster, topic) && h(Section, { title: 'Import a file' }, h(ImportForm, { cluster, topic })),
+    canProduce && h(Section, { title: 'Import a file' }, h(ImportForm, { cluster, topic })),
     h(Section, { title: 'Export to a file' }, h(ExportForm, { cluster, topic })),
   ];
 }

@@ -3,6 +3,7 @@
 import { getAll } from './api.js';
 import { age, number } from './format.js';
 import { useLive } from './live.js';
+import { noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { Problems, useProblemCodes } from './problems.js';
 import { link, useRoute } from './route.js';
@@ -113,7 +114,7 @@ export function GroupList({ cluster, topic = '' }) {
         rows: byUrgency(groups, problemOf),
         keyOf: (group) => `${group.cluster}/${group.group}`,
         search: (group) => `${group.group} ${group.topics.join(' ')}`,
-        empty: topic ? 'No consumer groups.' : 'No consumer groups yet. A group is created when its first consumer joins.',
+        empty: noneYet('consumer groups', 'A group is created when its first consumer joins.'),
       },
       h(QueryCheckbox, { label: 'Show inactive consumers that never committed', name: 'all' }),
     ),

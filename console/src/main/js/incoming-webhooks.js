@@ -5,7 +5,7 @@ import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
 import { duration, labelOf, number, timeToSecond } from './format.js';
 import { useLive } from './live.js';
-import { canOperate } from './permissions.js';
+import { canOperate, noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { Problems, useProblemCodes } from './problems.js';
 import { link, navigate } from './route.js';
@@ -151,7 +151,7 @@ export function IncomingWebhooks() {
       rows,
       keyOf: (webhook) => `${webhook.cluster}/${webhook.name}`,
       search: (webhook) => `${webhook.name} ${webhook.topic} ${statusOf(webhook, problemOf).text}`,
-      empty: 'No incoming webhooks yet. With one, a provider such as Stripe or GitHub posts directly into a topic.',
+      empty: noneYet('incoming webhooks', 'With one, a provider such as Stripe or GitHub posts directly into a topic.'),
     }),
   );
 }

@@ -4,7 +4,7 @@ import { get, pathOf, sendJson } from './api.js';
 import { planned } from './confirmation.js';
 import { number, pluralize } from './format.js';
 import { useLive, useReloadOn } from './live.js';
-import { canManageQueue } from './permissions.js';
+import { canManage } from './permissions.js';
 import { h } from './preact.js';
 import { whilePaused } from './queue-limits.js';
 import { updateQuery } from './route.js';
@@ -73,11 +73,10 @@ function describeConditions(selector) {
   ]);
 }
 
-/** Returns the command that changes the selected jobs. The server checks the confirmation before it changes the first page. */
+/** Returns the command that changes the selected jobs. The cursors carry the bound of the confirmation to later pages. */
 function changeCommand(queue, action, selector, scope) {
   const noun = selector.state === 'dead' ? 'dead letter' : 'job';
-  // These requests take no `force`: without a confirmation, they have no bound.
-  const request = ({ force: _, ...fields }) =>
+  const request = (fields) =>
     sendJson('POST', pathOf('queue', queue.name, action.resource), { cluster: queue.cluster, ...selector, ...action.fields, ...fields });
   const finish = async (first) => {
     let { count, skipped, next_cursor: cursor } = first;
@@ -88,7 +87,9 @@ function changeCommand(queue, action, selector, scope) {
       cursor = page.next_cursor;
     }
     const rest = skipped > 0 ? ` Skipped ${pluralize(skipped, noun)} whose state did not allow that.` : '';
-    return `${action.done} ${pluralize(count, noun)}.${rest}${action.kind ? '' : whilePaused(queue)}`;
+    const filtered = first.filtered ?? 0;
+    const removed = filtered > 0 ? ` The filter removed ${pluralize(filtered, noun)}, which will not run.` : '';
+    return `${action.done} ${pluralize(count - filtered, noun)}.${removed}${rest}${action.kind ? '' : whilePaused(queue)}`;
   };
   return {
     title: `${action.label} ${scope} ${noun}s`,
@@ -103,7 +104,7 @@ function changeCommand(queue, action, selector, scope) {
 /** Returns the buttons that edit the conditions, and that change all selected jobs. */
 export function selectionButtons(commands, queue, selector) {
   const scope = hasConditions(selector) ? 'selected' : 'all';
-  const actions = queue[selector.state] > 0 && canManageQueue(queue) ? (ACTIONS_BY_STATE[selector.state] ?? []) : [];
+  const actions = queue[selector.state] > 0 && canManage(queue) ? (ACTIONS_BY_STATE[selector.state] ?? []) : [];
   return [
     commands.button('Select', {
       title: 'Select jobs',

@@ -6,7 +6,7 @@ import { planned } from './confirmation.js';
 import { eventRef, isTombstone, jobRef, Key, parseJobRef, requireSameEvent, Value } from './event.js';
 import { number, pluralize, timeToSecond } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
-import { canManageQueue } from './permissions.js';
+import { canManage } from './permissions.js';
 import { h } from './preact.js';
 import { whilePaused } from './queue-limits.js';
 import { resend } from './resend.js';
@@ -67,7 +67,7 @@ export function UnreadableJobs({ ranges }) {
 
 /** Returns the buttons for the commands that the job's state and the user's permissions allow. */
 export function jobButtons(commands, queue, job) {
-  if (!canManageQueue(queue) || job.state === 'in_flight') {
+  if (!canManage(queue) || job.state === 'in_flight') {
     return [];
   }
   if (job.outcome) {
@@ -91,7 +91,12 @@ function deadLetterButtons(commands, queue, job) {
   const settle = (resource, message) =>
     planned(
       (guard) => sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset, ...guard }),
-      ({ count }) => (count > 0 ? message : `Event ${jobName(job)} is no longer a dead letter.`),
+      ({ count, filtered }) => {
+        if (count === 0) {
+          return `Event ${jobName(job)} is no longer a dead letter.`;
+        }
+        return filtered ? `The filter removed ${jobName(job)}, which will not run.` : message;
+      },
     );
   return [
     commands.button('Redrive', {

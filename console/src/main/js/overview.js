@@ -8,7 +8,7 @@ import { FirstEvent, needsFirstEvent } from './first-event.js';
 import { bytes, number, pluralize, rate } from './format.js';
 import { byUrgency, GROUP_COLUMNS } from './groups.js';
 import { useAction, useLive } from './live.js';
-import { canOperate } from './permissions.js';
+import { canOperate, noneYet } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Problems, useProblemCodes } from './problems.js';
 import { QuarantinedDirectories } from './quarantine.js';
@@ -63,7 +63,7 @@ export function Overview() {
 function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0, backlog: 0 } }) {
   const problemOf = useProblemCodes({ type: 'group' });
   if (topics.length === 0) {
-    return !needsFirstEvent(topics) && h('p', { class: 'empty' }, 'No topics yet.');
+    return !needsFirstEvent(topics) && h('p', { class: 'empty' }, noneYet('topics'));
   }
   const sum = (rows, field) => rows?.reduce((total, row) => total + row[field], 0);
   const busiest = [...topics].sort((one, other) => other.published_per_second - one.published_per_second || other.events - one.events);
@@ -99,7 +99,7 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
         h(Loaded, { live: groups }, (all) =>
           all.length > 0
             ? top('Slowest groups', GROUP_COLUMNS, byUrgency(all, problemOf))
-            : h('p', { class: 'empty' }, 'No consumer groups yet.'),
+            : h('p', { class: 'empty' }, noneYet('consumer groups')),
         ),
       ),
       h(

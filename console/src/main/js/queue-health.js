@@ -3,10 +3,10 @@
 import { get, getAll } from './api.js';
 import { useLive } from './live.js';
 
-/** The labels of a queue's or webhook's status, most severe first. Those with `isLoss` take precedence over the state of an endpoint. */
+/** The labels of a queue's or webhook's status, most severe first. */
 export const CONDITIONS = [
-  { name: 'no_topic', isLoss: true, tone: 'error', text: 'No topic' },
-  { name: 'losing_events', isLoss: true, tone: 'error', text: 'Losing events' },
+  { name: 'no_topic', tone: 'error', text: 'No topic' },
+  { name: 'losing_events', tone: 'error', text: 'Losing events' },
   { name: 'suspended', tone: 'error', text: 'Suspended' },
   { name: 'down', tone: 'error', text: 'Down' },
   { name: 'stalled', tone: 'error', text: 'Stalled' },
@@ -23,12 +23,9 @@ export const CONDITIONS = [
   { name: 'ok', tone: 'good', text: 'Healthy' },
 ];
 
-/** Returns the condition of a queue or webhook. It is the same as in `GET /webhook?condition=`. */
+/** Returns the label of a webhook's `condition`, or of a queue's `status`. The label “Throttled” is for a problem of an endpoint. */
 export function conditionOf(queue) {
-  const isLoss = CONDITIONS.some((condition) => condition.isLoss && condition.name === queue.status);
-  // The state `throttled` is a problem of an endpoint, whereas the status of that name is none.
-  const status = queue.status === 'throttled' ? 'limited' : queue.status;
-  const name = queue.state && queue.state !== 'sending' && !isLoss ? queue.state : status;
+  const name = queue.condition ?? (queue.status === 'throttled' ? 'limited' : queue.status);
   return CONDITIONS.find((condition) => condition.name === name) ?? { name, tone: 'warning', text: name };
 }
 

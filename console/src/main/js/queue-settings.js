@@ -6,7 +6,7 @@ import { planned } from './confirmation.js';
 import { DeleteSection } from './delete.js';
 import { duration, labelOf, number } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
-import { canManageQueue, canOperate } from './permissions.js';
+import { canManage, canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { LIMIT_FIELDS, limitProperties } from './queue-limits.js';
 import { resendRangeCommand } from './resend.js';
@@ -246,8 +246,8 @@ export function QueueSettings({ queue, onChange }) {
         totals.map(([label, count]) => [label, number(count)]),
       ),
     ),
-    canManageQueue(queue) && h(ResendSection, { queue, onChange }),
-    canManageQueue(queue) &&
+    canManage(queue) && h(ResendSection, { queue, onChange }),
+    canManage(queue) &&
       h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary, canForce: true, onDeleted: () => navigate([`${noun}s`]) }),
   ];
 }

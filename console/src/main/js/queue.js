@@ -10,7 +10,7 @@ import { JobDialog, JobLink, JOB_STATES } from './job.js';
 import { Jobs } from './jobs.js';
 import { useLive } from './live.js';
 import { SearchForm } from './pagination.js';
-import { canManageQueue } from './permissions.js';
+import { canManage } from './permissions.js';
 import { h, useEffect, useRef } from './preact.js';
 import { Problems } from './problems.js';
 import { backlogOf, conditionOf } from './queue-health.js';
@@ -43,7 +43,7 @@ export function Queue({ cluster, name, tab }) {
       title: `Queue ${name}`,
       status: queue && h(Badge, conditionOf(queue)),
       actions: queue &&
-        canManageQueue(queue) && [
+        canManage(queue) && [
           queue.held_until && !queue.paused && commands.button('End the hold', { perform: () => alter(queue, { paused: false }) }),
           pauseButton(commands, queue),
           commands.button('Edit', editCommand(queue)),
@@ -175,13 +175,14 @@ function clearKeyCommand(queue, blocked) {
     text: `All unfinished events of this key in ${topic} become dead letters, except one that is in flight. You can redrive them later.`,
     submitLabel: 'Move to dead letters',
     kind: 'danger',
+    canForce: true,
     ...planned(request, report),
   };
 }
 
 function BlockedKeys({ queue, onChange }) {
   const commands = useCommands(onChange);
-  const canClear = (row) => canManageQueue(queue) && queue.order === 'key' && keyText(row) !== null;
+  const canClear = (row) => canManage(queue) && queue.order === 'key' && keyText(row) !== null;
   const columns = [
     { name: 'key', show: (row) => (keyText(row) === null ? h('i', null, 'not available') : h('code', { dir: 'auto' }, keyText(row))) },
     { name: 'blocked', isNumber: true, show: (row) => number(row.blocked) },

@@ -4,7 +4,7 @@ import { getAll } from './api.js';
 import { useCommands } from './commands.js';
 import { age, msSince, number } from './format.js';
 import { useLive } from './live.js';
-import { canCreateQueue, canManageQueue } from './permissions.js';
+import { can, canManage, noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { backlogOf, bySeverity, conditionOf, severityOf } from './queue-health.js';
 import { createCommand, pauseButton, useNameFields } from './queue-settings.js';
@@ -47,11 +47,11 @@ export function Queues() {
     { name: 'owner', isMinor: true, value: (queue) => queue.owner },
     { name: 'topics', isMinor: true, value: (queue) => queue.topics.join(', ') },
     ...clusterColumn(rows),
-    { name: 'actions', isActions: true, isMinor: true, show: (queue) => canManageQueue(queue) && pauseButton(commands, queue) },
+    { name: 'actions', isActions: true, isMinor: true, show: (queue) => canManage(queue) && pauseButton(commands, queue) },
   ];
   return h(
     View,
-    { title: 'Queues', actions: canCreateQueue() && commands.button('Create a queue', create, { class: 'main' }) },
+    { title: 'Queues', actions: can('create_queue') && commands.button('Create a queue', create, { class: 'main' }) },
     commands.output,
     h(Loaded, { live }, (rows) =>
       h(Table, {
@@ -60,7 +60,7 @@ export function Queues() {
         rows,
         keyOf: (queue) => `${queue.cluster}/${queue.name}`,
         search: (queue) => `${queue.name} ${queue.topics.join(' ')} ${queue.owner} ${conditionOf(queue).text}`,
-        empty: 'No queues yet. A queue hands the events of a topic to workers as jobs, and retries those that fail.',
+        empty: noneYet('queues', 'A queue hands the events of a topic to workers as jobs, and retries those that fail.'),
       }),
     ),
   );

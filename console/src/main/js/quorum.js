@@ -1,10 +1,11 @@
 /** The recovery of a controller quorum that has lost its majority. */
 
 import { sendJson } from './api.js';
-import { NO_POLLING, useAction, useLive } from './live.js';
+import { Confirmation, useConfirmation } from './confirmation.js';
+import { capitalize } from './format.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
-import { Dialog, Field, Form, Loaded, Notice, PropertyList } from './ui.js';
+import { Dialog, Notice, PropertyList } from './ui.js';
 
 /** Offers the recovery while there is no controller. The dialog stays open when a controller appears, to show the result. */
 export function QuorumStatus({ nodes, onRecovered }) {
@@ -22,45 +23,49 @@ export function QuorumStatus({ nodes, onRecovered }) {
   ];
 }
 
-/** Shows the result of a dry run, and executes it after confirmation. The server rejects it if other nodes are unreachable by then. */
+/** Confirms the result of a dry run. Its lost nodes are the confirmation: the server rejects it if others are unreachable by then. */
 function RecoverQuorum({ onRecovered, onClose }) {
-  const [typed, setTyped] = useState('');
-  const [result, setResult] = useState(null);
-  const live = useLive(() => sendJson('POST', '/quorum/recover', {}), [], NO_POLLING);
-  const [recover, state] = useAction(async () => {
-    setResult(await sendJson('POST', '/quorum/recover', { lost: live.value.lost, execute: true }));
-    onRecovered();
+  const [report, setReport] = useState(null);
+  const recover = async (fields) => {
+    const latest = await sendJson('POST', '/quorum/recover', fields);
+    setReport(latest);
+    return latest;
+  };
+  const confirmation = useConfirmation({
+    inputs: 'quorum',
+    plan: async () => planOf(await recover({})),
+    perform: ({ confirm: lost }) => recover({ lost, execute: true }).then(onRecovered),
+    isPlannedAtOnce: true,
   });
-  const confirmation = (plan) =>
-    h(
-      Form,
-      { submitLabel: 'Recover the quorum', kind: 'danger', run: recover, state, isDisabled: typed !== 'recover' },
-      h(RecoveryReport, { report: plan }),
-      h('p', null, 'Make sure that all lost nodes are stopped, and not merely unreachable. Event data is not modified.'),
-      h(Field, { label: 'Type recover to confirm', value: typed, onInput: setTyped }),
-    );
   return h(
     Dialog,
     { title: 'Recover the controller quorum', onClose },
-    result
+    report?.executed
       ? [
           h(Notice, null, 'The quorum was recovered. Check the tokens and clusters, and then replace or remove each lost node.'),
-          h(RecoveryReport, { report: result }),
+          h(Nodes, { report }),
+          report.warnings.map((warning) => h(Notice, { tone: 'warning', key: warning }, capitalize(warning))),
         ]
-      : h(Loaded, { live }, confirmation),
+      : h(
+          Confirmation,
+          { confirmation, submitLabel: 'Recover the quorum', kind: 'danger', name: 'recover' },
+          h('p', null, 'Make sure that all lost nodes are stopped, and not merely unreachable. Event data is not modified.'),
+          confirmation.plan && h(Nodes, { report }),
+        ),
   );
 }
 
-function RecoveryReport({ report }) {
+function planOf({ lost, warnings }) {
+  return { confirmation: lost, consequences: warnings.map((warning) => ({ message: capitalize(warning) })) };
+}
+
+function Nodes({ report }) {
   const ids = (nodes) => nodes.join(', ') || 'none';
-  return [
-    h(PropertyList, {
-      items: [
-        ['Surviving nodes', ids(report.survivors)],
-        ['Lost nodes', ids(report.lost)],
-        ['New voters', ids(report.voters)],
-      ],
-    }),
-    report.warnings.map((warning) => h(Notice, { tone: 'warning', key: warning }, `Warning: ${warning}`)),
-  ];
+  return h(PropertyList, {
+    items: [
+      ['Surviving nodes', ids(report.survivors)],
+      ['Lost nodes', ids(report.lost)],
+      ['New voters', ids(report.voters)],
+    ],
+  });
 }

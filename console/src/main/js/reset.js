@@ -1,6 +1,6 @@
 /** The dialog that previews and resets the offsets of an inactive group. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { get, sendJson } from './api.js';
 import { Confirmation, planned, useConfirmation } from './confirmation.js';
 import { memberName, number, pluralize } from './format.js';
 import { useAction } from './live.js';
@@ -17,57 +17,27 @@ const TARGETS = [
   { value: 'shift', label: 'Shift by a number of events' },
 ];
 
-/** The maximum number of concurrent offset-by-timestamp lookups. */
-const MAX_CONCURRENT_LOOKUPS = 6;
-
 /**
- * Computes the new offsets for the selected partitions of a topic.
+ * Returns the server's preview of a reset for the selected partitions. An offset or shift that the user has typed replaces its target.
  *
- * @return {!Promise<!Array<{partition: number, from: ?number, to: number, start: number, end: number}>>} `from` is the committed offset
+ * @return {!Promise<!Array<!OffsetMove>>}
  */
-async function targetsOf(cluster, group, { topic, partition: selected, target, value }) {
-  const described = await get(pathOf('topic', topic), { cluster });
-  const partitions = described.partition_details.filter((each) => selected === 'all' || String(each.partition) === selected);
-  const commits = await commitsOf(cluster, group, topic);
-  const resets = [];
-  for (let next = 0; next < partitions.length; next += MAX_CONCURRENT_LOOKUPS) {
-    const lookups = partitions.slice(next, next + MAX_CONCURRENT_LOOKUPS).map(async (partition) => {
-      const from = commits.get(partition.partition) ?? null;
-      const requested = await offsetOf(cluster, topic, partition, target, value, from);
-      const { start_offset: start, end_offset: end } = partition;
-      return { partition: partition.partition, from, to: Math.min(Math.max(requested, start), end), start, end };
+async function movesOf(cluster, group, { topic, partition: selected, target, value }) {
+  const to = { latest: 'latest', time: target === 'time' && parseTime(value) }[target] ?? 'earliest';
+  const { partitions } = await sendJson('POST', '/offset', { cluster, group, topic, to, dry_run: true });
+  return partitions
+    .filter(({ partition }) => selected === 'all' || String(partition) === selected)
+    .map((move) => {
+      const typed = { offset: Number(value), shift: move.from + Number(value) }[target] ?? move.to;
+      return { ...move, to: Math.min(Math.max(typed, move.start_offset), move.end_offset) };
     });
-    resets.push(...(await Promise.all(lookups)));
-  }
-  return resets;
-}
-
-async function offsetOf(cluster, topic, partition, target, value, from) {
-  switch (target) {
-    case 'earliest':
-      return partition.start_offset;
-    case 'latest':
-      return partition.last_stable_offset;
-    case 'offset':
-      return Number(value);
-    case 'shift':
-      return Math.max(from ?? 0, partition.start_offset) + Number(value);
-    default: {
-      const found = await get('/events', { cluster, topic, partition: partition.partition, from: parseTime(value), max_events: 1 });
-      return found.events[0]?.offset ?? found.next_offset;
-    }
-  }
-}
-
-async function commitsOf(cluster, group, topic) {
-  const { partitions } = await get('/offset', { cluster, group, topic });
-  return new Map(partitions.map((each) => [each.partition, each.committed]));
 }
 
 /** A confirmation does not bound the number of events, which a commit since the preview would have changed. */
 async function requireSameCommits({ cluster, group, topic }, resets) {
-  const commits = await commitsOf(cluster, group, topic);
-  if (resets.some(({ partition, from }) => (commits.get(partition) ?? null) !== from)) {
+  const { partitions } = await get('/offset', { cluster, group, topic });
+  const commits = new Map(partitions.map((each) => [each.partition, each.committed]));
+  if (resets.some(({ partition, committed }) => (commits.get(partition) ?? null) !== committed)) {
     throw new Error('The offsets of the group have moved since the preview. Nothing was changed.');
   }
 }
@@ -106,7 +76,7 @@ export function ResetDialog({ cluster, group, onClose }) {
   ];
   const [preview, state] = useAction(async () => {
     setPreviewed(null);
-    const targets = await targetsOf(cluster, group.group, { ...fields, partition });
+    const targets = await movesOf(cluster, group.group, { ...fields, partition });
     setPreviewed({ fields, resets: targets });
   });
   const isBlocked = group.members.some((member) => member.active);
@@ -145,12 +115,11 @@ function Apply({ reset, initial, isBlocked, onApplied }) {
 
 /** The effect in each partition. Each new offset can be edited. */
 function Preview({ resets, onChange }) {
-  const distance = ({ from, to, start }) => to - Math.max(from ?? 0, start);
   const effect = (by) => (by === 0 ? 'none' : `${by > 0 ? 'skips' : 'replays'} ${number(Math.abs(by))}`);
   const edit = (reset) => (event) => onChange(resets.map((each) => (each === reset ? { ...reset, to: event.target.value } : each)));
   const columns = [
     { name: 'partition', value: (reset) => reset.partition },
-    { name: 'committed', isNumber: true, isMinor: true, value: (reset) => number(reset.from) },
+    { name: 'committed', isNumber: true, isMinor: true, value: (reset) => number(reset.committed) },
     {
       name: 'new offset',
       isNumber: true,
@@ -158,14 +127,14 @@ function Preview({ resets, onChange }) {
         h('input', {
           type: 'number',
           required: true,
-          min: reset.start,
-          max: reset.end,
+          min: reset.start_offset,
+          max: reset.end_offset,
           value: reset.to,
           onInput: edit(reset),
           'aria-label': `New offset of partition ${reset.partition}`,
         }),
     },
-    { name: 'effect', isNumber: true, value: (reset) => effect(distance(reset)) },
+    { name: 'effect', isNumber: true, value: (reset) => effect(reset.to - reset.from) },
   ];
   return h(Rows, { label: 'Preview', columns, rows: resets, keyOf: (reset) => reset.partition });
 }

@@ -7,7 +7,7 @@ import { eventRef, headersOf, isTombstone, Key, Tombstone, Value } from './event
 import { capitalize, msSince, pluralize, timeToSecond } from './format.js';
 import { jsonErrorOf, parseEvents } from './json.js';
 import { useLive } from './live.js';
-import { canChangeSchedule, canCreateSchedule } from './permissions.js';
+import { can, canManage, noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { Problems } from './problems.js';
 import { useNameFields } from './queue-settings.js';
@@ -122,7 +122,7 @@ export function Schedules() {
   const create = createCommand(useNameFields());
   return h(
     View,
-    { title: 'Schedules', actions: canCreateSchedule() && commands.button('Create a schedule', create, { class: 'main' }) },
+    { title: 'Schedules', actions: can('produce') && commands.button('Create a schedule', create, { class: 'main' }) },
     commands.output,
     h('p', { class: 'hint' }, 'Experimental. A schedule publishes an event at the times of a cron expression.'),
     h(Loaded, { live }, (rows) =>
@@ -132,7 +132,7 @@ export function Schedules() {
         rows,
         keyOf: (schedule) => `${schedule.cluster}/${schedule.name}`,
         search: (schedule) => `${schedule.name} ${schedule.topic} ${statusOf(schedule).text}`,
-        empty: 'No schedules yet. For a recurring job, let a schedule publish to the topic of a queue.',
+        empty: noneYet('schedules', 'For a recurring job, let a schedule publish to the topic of a queue.'),
       }),
     ),
   );
@@ -157,7 +157,7 @@ export function Schedule({ cluster, name }) {
     {
       title: `Schedule ${name}`,
       status: schedule && h(Badge, statusOf(schedule)),
-      actions: schedule && canChangeSchedule(schedule) && changeButtons(commands, schedule),
+      actions: schedule && canManage(schedule) && changeButtons(commands, schedule),
     },
     commands.output,
     h(Loaded, { live }, () => [
@@ -168,7 +168,7 @@ export function Schedule({ cluster, name }) {
         h(Section, { title: 'Times' }, h(PropertyCard, { items: timeProperties(schedule) })),
         h(Section, { title: 'Event' }, h(EventCard, { schedule })),
       ),
-      canChangeSchedule(schedule) && h(DeleteSection, deletion),
+      canManage(schedule) && h(DeleteSection, deletion),
     ]),
   );
 }

@@ -6,7 +6,7 @@ import { Diff } from './diff.js';
 import { labelOf, number, timeToSecond } from './format.js';
 import { prettyPrint } from './json.js';
 import { NO_POLLING, useLive, useReloadOn } from './live.js';
-import { canOperate, canRegisterSchemas } from './permissions.js';
+import { can, canOperate, noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { link, navigate, updateQuery, useRoute } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
@@ -105,7 +105,7 @@ export function Schemas() {
   ];
   return h(
     View,
-    { title: 'Schemas', actions: live.value && canRegisterSchemas() && commands.button(register.title, register, { class: 'main' }) },
+    { title: 'Schemas', actions: live.value && can('register') && commands.button(register.title, register, { class: 'main' }) },
     commands.output,
     h(ErrorNotice, { problem: live.value?.problem, retry: live.reload }),
     h(Loaded, { live }, ({ rows }) =>
@@ -115,7 +115,7 @@ export function Schemas() {
         rows,
         keyOf: (row) => `${row.cluster}/${row.subject}`,
         search: (row) => `${row.subject} ${row.id}`,
-        empty: 'No schemas yet. With one, a topic can validate its events, and Avro or Protobuf appears as JSON.',
+        empty: noneYet('schemas', 'With one, a topic can validate its events, and Avro or Protobuf appears as JSON.'),
       }),
     ),
   );
@@ -157,7 +157,7 @@ function changeButtons(commands, cluster, { selected, level }) {
     kind: 'danger',
     perform: () => sendJson('DELETE', subjectPath(cluster, subject)).then(() => navigate(['schemas'])),
   };
-  return [...(canOperate() ? [remove, setLevel] : []), ...(canRegisterSchemas() ? [add] : [])].map((command) =>
+  return [...(canOperate() ? [remove, setLevel] : []), ...(can('register') ? [add] : [])].map((command) =>
     commands.button(command.title, command, command === add ? { class: 'main' } : {}),
   );
 }

@@ -1,13 +1,14 @@
 /** Skips one event for a consumer group. A committed offset covers all earlier events, so only the group's next event can be skipped. */
 
 import { get, getAll, pathOf, sendJson } from './api.js';
+import { Confirmation, planned, useConfirmation } from './confirmation.js';
 import { pluralize } from './format.js';
 import { failedEventName } from './group-failures.js';
-import { NO_POLLING, useAction, useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { h, useState } from './preact.js';
 import { ActiveMembersWarning } from './reset.js';
 import { link, useRoute } from './route.js';
-import { Field, Form, Loaded, Notice } from './ui.js';
+import { Field, Loaded, Notice } from './ui.js';
 
 /**
  * Returns the group's members, and the reason why this event cannot be skipped individually (null if it can).
@@ -52,36 +53,51 @@ export function Skip({ cluster, topic, event }) {
 }
 
 function SkipFor(skip) {
-  const { cluster, topic, group, event } = skip;
   const [isDone, setDone] = useState(false);
   const live = useLive((signal) => checkSkip(skip, signal), [], 2000);
-  const [run, state] = useAction(async () => {
-    const { blockedReason } = await checkSkip(skip); // the committed offset may have changed since the last poll
-    if (blockedReason) {
-      throw new Error(blockedReason);
-    }
-    await sendJson('POST', '/offset', { cluster, group, topic, offsets: [{ partition: event.partition, offset: event.offset + 1 }] });
-    setDone(true);
-  });
-  const toGroup = h('a', { href: link(['group', cluster, group]) }, 'Open the group');
+  const toGroup = h('a', { href: link(['group', skip.cluster, skip.group]) }, 'Open the group');
   if (isDone) {
-    return h(Notice, null, `Skipped 1 event. You can start the consumers of ${group} again. `, toGroup);
+    return h(Notice, null, `Skipped 1 event. You can start the consumers of ${skip.group} again. `, toGroup);
   }
   return h(Loaded, { live }, ({ members, blockedReason }) =>
     h(
-      Form,
-      { submitLabel: 'Skip this event', run, state, isDisabled: blockedReason !== null || members.some((member) => member.active) },
-      blockedReason
-        ? h(Notice, { tone: 'warning' }, `${blockedReason} `, toGroup)
-        : [
-            h(
-              'p',
-              null,
-              `In cluster ${cluster}, ${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`,
-            ),
-            h('p', null, 'No consumer has reported a failure of this event. Check your application’s log before you skip it.'),
-            h(ActiveMembersWarning, { members }),
-          ],
+      ConfirmSkip,
+      { skip, isBlocked: blockedReason !== null || members.some((member) => member.active), onDone: () => setDone(true) },
+      blockedReason ? h(Notice, { tone: 'warning' }, `${blockedReason} `, toGroup) : h(ActiveMembersWarning, { members }),
     ),
+  );
+}
+
+/** `children` say why the skip `isBlocked`. */
+function ConfirmSkip({ skip, isBlocked, onDone, children }) {
+  const { cluster, topic, group, event } = skip;
+  const offsets = [{ partition: event.partition, offset: event.offset + 1 }];
+  const { plan, perform } = planned((guard) => sendJson('POST', '/offset', { cluster, group, topic, offsets, ...guard }), onDone);
+  const confirmation = useConfirmation({
+    inputs: isBlocked,
+    plan: isBlocked ? undefined : () => plan({}),
+    perform: async (guard) => {
+      const { blockedReason } = await checkSkip(skip); // the committed offset may have changed since the last poll
+      if (blockedReason) {
+        throw new Error(blockedReason);
+      }
+      await perform({}, guard);
+    },
+    isPlannedAtOnce: true,
+  });
+  const hasGap = confirmation.plan?.consequences.some(({ count }) => count > 1);
+  return h(
+    Confirmation,
+    { confirmation, submitLabel: 'Skip this event', isDisabled: isBlocked },
+    children,
+    !isBlocked && [
+      h(
+        'p',
+        null,
+        `${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`,
+        hasGap && ' The count below includes offsets that have no event.',
+      ),
+      h('p', null, 'No consumer has reported a failure of this event. Check your application’s log before you skip it.'),
+    ],
   );
 }

@@ -5,7 +5,7 @@ import { useCommands } from './commands.js';
 import { deleteCommand } from './delete.js';
 import { time } from './format.js';
 import { useAction, useLive } from './live.js';
-import { canAdminister } from './permissions.js';
+import { can } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Table } from './table.js';
 import { AdminOnly, CopyButton, Dialog, Field, Form, Notice, Section, useFields } from './ui.js';
@@ -40,13 +40,13 @@ export function Tokens() {
     {
       name: 'actions',
       isActions: true,
-      show: (token) => canAdminister() && commands.button(`Revoke ${token.name}`, revoke(token)),
+      show: (token) => can('administer') && commands.button(`Revoke ${token.name}`, revoke(token)),
     },
   ];
   return [
     h(
       Section,
-      { title: 'Tokens', actions: canAdminister() && h('button', { type: 'button', onClick: () => setCreating(true) }, 'Create a token') },
+      { title: 'Tokens', actions: can('administer') && h('button', { type: 'button', onClick: () => setCreating(true) }, 'Create a token') },
       commands.output,
       h(AdminOnly, { live }, ({ tokens }) => h(Table, { label: 'Tokens', columns, rows: tokens, keyOf: (token) => token.id })),
     ),

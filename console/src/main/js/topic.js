@@ -10,7 +10,7 @@ import { Events } from './events.js';
 import { Files } from './files.js';
 import { bytes, duration, number, pluralize, retention, time } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
-import { canErase, canOperate, canProduce } from './permissions.js';
+import { canOperate, useTopicPermissions } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Problems } from './problems.js';
 import { Produce } from './produce.js';
@@ -36,7 +36,9 @@ const TABS = [
 
 /** A topic with its events, its partitions and its settings. */
 export function Topic({ cluster, name, tab = '' }) {
-  const hasErasures = canErase(cluster, name) && name !== '__consumer_offsets';
+  const { canProduce, canErase, isLoading } = useTopicPermissions(cluster, name);
+  const hasErasures = canErase && name !== '__consumer_offsets';
+  const tabs = TABS.filter(([path]) => (path !== 'produce' || canProduce) && (path !== 'erasures' || hasErasures));
   return h(
     View,
     {
@@ -45,15 +47,10 @@ export function Topic({ cluster, name, tab = '' }) {
     },
     h(Problems, { cluster, type: 'topic', name }),
     h(OpenTransactions, { cluster, topic: name }),
-    h(Tabs, {
-      label: `Topic ${name}`,
-      base: ['topic', cluster, name],
-      tabs: TABS.filter(([path]) => (path !== 'produce' || canProduce(cluster, name)) && (path !== 'erasures' || hasErasures)),
-      current: tab,
-    }),
+    !isLoading && h(Tabs, { label: `Topic ${name}`, base: ['topic', cluster, name], tabs, current: tab }),
     tab === '' && h(Events, { cluster, topic: name }),
     tab === 'readers' && h(Readers, { cluster, topic: name }),
-    tab === 'produce' && canProduce(cluster, name) && h(Produce, { cluster, topic: name }),
+    tab === 'produce' && canProduce && h(Produce, { cluster, topic: name }),
     tab === 'files' && h(Files, { cluster, topic: name }),
     tab === 'partitions' && [
       h(Partitions, { key: 'partitions', cluster, name }),

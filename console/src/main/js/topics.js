@@ -3,7 +3,7 @@
 import { getAll, sendJson } from './api.js';
 import { bytes, number, rate, retention } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
-import { canOperate } from './permissions.js';
+import { canOperate, noneYet } from './permissions.js';
 import { h, useState } from './preact.js';
 import { useQueueHealth, withQueueLag } from './queue-health.js';
 import { link, navigate, useRoute } from './route.js';
@@ -82,7 +82,7 @@ export function Topics() {
           keyOf: (topic) => topic.topic_id,
           defaultSort: 'name',
           search: (topic) => topic.name,
-          empty: 'No topics yet.',
+          empty: noneYet('topics'),
         },
         h(QueryCheckbox, { label: 'Internal topics', name: 'internal' }),
       );

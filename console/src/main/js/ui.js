@@ -112,6 +112,12 @@ export function Notice({ tone = 'info', children }) {
 
 /** An error message with an optional retry button. Renders nothing if `problem` is null. */
 export function ErrorNotice({ problem, retry }) {
+  useLayoutEffect(() => {
+    if (problem && retry) {
+      hideRepeatedErrors();
+      return () => queueMicrotask(hideRepeatedErrors);
+    }
+  }, [problem?.message]);
   return (
     problem &&
     h(
@@ -119,9 +125,18 @@ export function ErrorNotice({ problem, retry }) {
       { tone: 'error' },
       capitalize(problem.message),
       problem.code && h('code', null, problem.code),
-      retry && h('button', { type: 'button', onClick: retry }, 'Try again'),
+      retry && h('button', { type: 'button', class: 'retry', onClick: retry }, 'Try again'),
     )
   );
+}
+
+/** In an outage, all polls of a view fail alike. Only the topmost says so. */
+function hideRepeatedErrors() {
+  const seen = new Set();
+  for (const notice of document.querySelectorAll('.notice:has(> .retry):not(dialog *)')) {
+    notice.toggleAttribute('hidden', seen.has(notice.textContent));
+    seen.add(notice.textContent);
+  }
 }
 
 /**
@@ -259,9 +274,9 @@ export function useFields(initial) {
  * A form with a submit button and an error message.
  *
  * @param {{submitLabel: string, run: function(): void, state: {isRunning: boolean, problem: ?}, isDisabled: (boolean|undefined),
- *   kind: (string|undefined), children: ?}} properties
+ *   kind: (string|undefined), alternative: ?, children: ?}} properties `alternative` is a further button
  */
-export function Form({ submitLabel, run, state, isDisabled, kind = '', children }) {
+export function Form({ submitLabel, run, state, isDisabled, kind = '', alternative, children }) {
   const submit = (event) => {
     event.preventDefault();
     if (!state.isRunning) {
@@ -275,7 +290,7 @@ export function Form({ submitLabel, run, state, isDisabled, kind = '', children 
     { onSubmit: submit },
     children,
     h(ErrorNotice, { problem: state.problem }),
-    h('div', { class: 'actions' }, h('button', button, state.isRunning ? 'Working…' : submitLabel)),
+    h('div', { class: 'actions' }, h('button', button, state.isRunning ? 'Working…' : submitLabel), alternative),
   );
 }
 

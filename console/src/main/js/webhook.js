@@ -5,7 +5,7 @@ import { Attempts } from './attempts.js';
 import { useCommands } from './commands.js';
 import { number, percent, pluralize } from './format.js';
 import { useLive } from './live.js';
-import { canManageQueue } from './permissions.js';
+import { canManage } from './permissions.js';
 import { h, useState } from './preact.js';
 import { backlogOf, conditionOf } from './queue-health.js';
 import { alter, editCommand, pauseButton, SECRET_FIELD, sourceProperties } from './queue-settings.js';
@@ -27,7 +27,7 @@ export function Webhook({ cluster, name, tab = '' }) {
     {
       title: `Webhook ${name}`,
       status: webhook && h(Badge, conditionOf(webhook)),
-      actions: webhook && canManageQueue(webhook) && buttons(),
+      actions: webhook && canManage(webhook) && buttons(),
     },
     commands.output,
     h(Loaded, { live }, () => [
@@ -56,7 +56,7 @@ function summaryOf(webhook, commands) {
       ['URL', webhook.url ? h('code', null, webhook.url) : h('i', null, 'visible only to those who manage this webhook')],
       webhook.secret && [
         'Signing secret',
-        h(Secret, { secret: webhook.secret }, canManageQueue(webhook) && commands.button('Rotate', rotateCommand(webhook))),
+        h(Secret, { secret: webhook.secret }, canManage(webhook) && commands.button('Rotate', rotateCommand(webhook))),
       ],
       ...sourceProperties(webhook),
     ],

@@ -6,7 +6,7 @@ import { number, percent } from './format.js';
 import { createIncomingCommand, IncomingWebhooks } from './incoming-webhooks.js';
 import { useLive } from './live.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
-import { canCreateWebhook, canOperate } from './permissions.js';
+import { can, canOperate, noneYet } from './permissions.js';
 import { h } from './preact.js';
 import { backlogOf, conditionOf, CONDITIONS } from './queue-health.js';
 import { createCommand, useNameFields } from './queue-settings.js';
@@ -39,7 +39,7 @@ export function Webhooks({ tab = '' }) {
   const isIncoming = tab === 'incoming';
   const create = isIncoming
     ? canOperate() && createIncomingCommand(nameFields)
-    : canCreateWebhook() && createCommand('webhook', nameFields);
+    : can('create_webhook') && createCommand('webhook', nameFields);
   return h(
     View,
     { title: 'Webhooks', actions: create && commands.button(create.title, create, { class: 'main' }) },
@@ -72,7 +72,7 @@ export function WebhookList({ cluster, topic }) {
       empty:
         search || condition
           ? 'No webhook matches.'
-          : 'No webhooks yet. A webhook posts the events of a topic to a URL, signs them, and retries those that fail.',
+          : noneYet('webhooks', 'A webhook posts the events of a topic to a URL, signs them, and retries those that fail.'),
       intervalMs: POLL_INTERVAL_MS,
       load,
     }),

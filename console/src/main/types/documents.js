@@ -197,10 +197,13 @@ var AuditEntry;
 var ProblemDocument;
 
 /**
- * @typedef {{cluster: ?string, consequences: !Array<{kind: string, message: string, needs_force: boolean}>, needs_force: boolean,
- *   confirmation: string}}
+ * @typedef {{cluster: ?string, consequences: !Array<{kind: string, count: number, message: string, needs_force: boolean}>,
+ *   needs_force: boolean, confirmation: string}}
  */
 var Plan;
+
+/** @typedef {{partition: number, committed: ?number, from: number, to: number, start_offset: number, end_offset: number}} */
+var OffsetMove;
 
 /**
  * The combined fields of list responses and of several small responses.
@@ -211,7 +214,8 @@ var Plan;
  *   other_topics: (!Array<{cluster: string, name: string}>|undefined),
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
- *   authentication: string, owner: string, permissions: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
+ *   authentication: string, owner: string, permissions: !Array<string>, may: !Object<string, boolean>, token: string,
+ *   warnings: (!Array<string>|undefined)}}
  */
 var Lists;
 

@@ -292,6 +292,31 @@ class AccessIT {
   }
 
   @Test
+  void emptyListDoesNotClaimThatNothingExists() throws Exception {
+    switchUser("onlooker", "read:orders", "queues");
+
+    for (String list : List.of("queues", "webhooks", "schedules")) {
+      console.open(list);
+      assertThat(console.text("No " + list + " are visible to you.")).isVisible();
+    }
+    console.checkAppearance("list-narrow-token");
+  }
+
+  @Test
+  void topicOffersWhatTheServerAllowsInIt() throws Exception {
+    createTopic("mine-1");
+    createTopic("theirs");
+
+    switchUser("tenant", "describe:* produce:c*/mine-* erase:c1/theirs", "topic/c1/mine-1");
+
+    assertThat(console.link("Publish")).isVisible();
+    assertThat(console.link("Erasures")).hasCount(0);
+    console.open("topic/c1/theirs");
+    assertThat(console.link("Erasures")).isVisible();
+    assertThat(console.link("Publish")).hasCount(0);
+  }
+
+  @Test
   void narrowGrantsLeadToTheirQueuesAndWebhooks() throws Exception {
     createTopic("tasks");
     switchUser("team", "consume:tasks@team-* webhook:tasks@hook-*", "queues");

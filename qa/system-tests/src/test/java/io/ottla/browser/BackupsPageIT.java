@@ -81,6 +81,34 @@ class BackupsPageIT {
   }
 
   @Test
+  void topicWhoseNameWasReusedIsRestoredWithItsOffsets() throws IOException, InterruptedException {
+    console.createTopic("clicks");
+    console.publish("clicks", 3, "{'value':1}");
+    console.post(
+        "/offset",
+        "{'group':'stats','topic':'clicks','offsets':[{'partition':0,'offset':2}]}",
+        200);
+    console.post("/cluster/c1/backup", "{}", 200);
+    console.api().delete("/topic/clicks").expect(204);
+    console.createTopic("clicks");
+    console.open("backups");
+
+    console.button("Restore clicks").press("Enter");
+    assertThat(console.field("New name")).isFocused();
+    console.page().keyboard().type("clicks-old");
+    for (String key : List.of("Tab", "ArrowDown", "Tab")) {
+      console.page().keyboard().press(key);
+    }
+    console.checkAppearance("dialog-restore-with-offsets");
+    console.page().keyboard().press("Enter");
+
+    assertThat(console.text("Restored clicks-old as of"))
+        .containsText("with the offsets of 1 group.");
+    JsonNode offsets = console.api().get("/offset?group=stats&topic=clicks-old").expect(200);
+    assertThat(offsets.findValuesAsString("committed")).containsExactly("2");
+  }
+
+  @Test
   void dialogRestoresATopicUnderANewNameAndShowsErrorsAtTheirFields()
       throws IOException, InterruptedException {
     console.allowFailedRequests();

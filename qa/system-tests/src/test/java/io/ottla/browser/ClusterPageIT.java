@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Route;
+import com.microsoft.playwright.options.AriaRole;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -160,6 +161,8 @@ class ClusterPageIT {
     console.page().context().setOffline(true);
     assertThat(console.text("Stale: what follows is from").first()).isVisible();
     assertThat(states).hasText(new String[] {"unknown", "unknown", "unknown"});
+    assertThat(console.text("Problems could not be checked.")).isVisible();
+    assertThat(console.page().getByRole(AriaRole.ALERT)).hasCount(1);
     console.checkAppearance("cluster-stale");
     console.page().context().setOffline(false);
 

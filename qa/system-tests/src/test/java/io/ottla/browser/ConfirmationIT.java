@@ -2,7 +2,11 @@ package io.ottla.browser;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import com.microsoft.playwright.APIResponse;
+import com.microsoft.playwright.Route;
+import io.ottla.testkit.Api;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -94,6 +98,152 @@ class ConfirmationIT {
     console.checkAppearance("confirm-outdated");
     console.click("Cancel permanently");
     assertThat(console.text("Cancelled 20 jobs.")).isVisible();
+  }
+
+  /** Presses Tab some times, and then the button that has the focus, which must have this label. */
+  private static void pressAfterTabs(int tabs, String button) {
+    for (int i = 0; i < tabs; i++) {
+      console.page().keyboard().press("Tab");
+    }
+    assertThat(console.button(button)).isFocused();
+    console.page().keyboard().press("Enter");
+  }
+
+  private static void assertOutgrown(String count) {
+    assertThat(console.plan()).containsText(count);
+    assertThat(console.dialog()).containsText("Nothing was changed");
+    assertThat(console.plan()).isFocused();
+  }
+
+  @Test
+  void jobsOfAQueueThatKeepsGrowingCanBeCancelledWithTheKeyboard() throws Exception {
+    console.allowFailedRequests();
+    createWithEvents("flood", 7);
+    console.post("/queue", "{'name':'flooded','topics':['flood']}", 201);
+    console.open("queue/c1/flooded/ready");
+    console.button("Cancel all").press("Enter");
+    assertThat(console.plan()).containsText("7 jobs");
+    console.publish("flood", 3, "{'value':1}");
+    pressAfterTabs(2, "Cancel permanently");
+    assertOutgrown("10 jobs");
+    console.publish("flood", 3, "{'value':1}");
+    pressAfterTabs(1, "Cancel permanently");
+    assertOutgrown("13 jobs");
+    assertThat(describe("/queue/flooded").required("cancelled").asInt()).isZero();
+    console.publish("flood", 1000, "{'value':1}");
+
+    pressAfterTabs(2, "Cancel permanently, even if they grow");
+
+    assertThat(console.text("Cancelled 1,013 jobs.")).isVisible();
+  }
+
+  @Test
+  void confirmedCancellationLeavesTheJobsThatArriveBetweenItsPages() throws Exception {
+    createWithEvents("paged", 1000);
+    console.publish("paged", 200, "{'value':1}");
+    console.post("/queue", "{'name':'pages','topics':['paged']}", 201);
+    console.open("queue/c1/pages/ready");
+    console.click("Cancel all");
+    assertThat(console.plan()).containsText("1200 jobs");
+    console
+        .page()
+        .route(
+            "**/queue/pages/cancel",
+            route -> {
+              APIResponse response = route.fetch();
+              assertDoesNotThrow(() -> console.publish("paged", 500, "{'value':1}"));
+              route.fulfill(new Route.FulfillOptions().setResponse(response));
+            });
+
+    console.click("Cancel permanently");
+
+    assertThat(console.text("Cancelled 1,200 jobs.")).isVisible();
+  }
+
+  @Test
+  void filterOfAGrowingQueueCanBeSavedWithoutABound() throws Exception {
+    console.allowFailedRequests();
+    createWithEvents("regions", 8);
+    console.post("/queue", "{'name':'regional','topics':['regions']}", 201);
+    console.open("queue/c1/regional");
+    console.click("Edit");
+    console.field("Filter").fill("value.region == 'EU'");
+    pressAfterTabs(3, "Save");
+    assertThat(console.plan()).containsText("8 unfinished jobs");
+    console.publish("regions", 1, "{'value':{'region':'us'}}");
+    pressAfterTabs(1, "Save anyway");
+    assertOutgrown("9 unfinished jobs");
+    console.checkAppearance("confirm-outgrown-filter");
+    console.publish("regions", 1, "{'value':{'region':'us'}}");
+
+    pressAfterTabs(2, "Save anyway, even if they grow");
+
+    assertThat(console.text("The settings were saved.")).isVisible();
+    assertThat(console.stat("Backlog")).hasText("0");
+  }
+
+  @Test
+  void keyWhoseJobsKeepGrowingCanBeErased() throws Exception {
+    console.allowFailedRequests();
+    createWithEvents("busy-key", 3);
+    console.post("/queue", "{'name':'busy-key','topics':['busy-key']}", 201);
+    console.open("topic/c1/busy-key/erasures");
+    console.click("Erase a key");
+    console.field("Key to erase").fill("LAX");
+    console.field("Key to erase").press("Enter");
+
+    confirmWhileGrowing("busy-key", "Erase events");
+
+    assertThat(console.rows("Erasures")).containsText("Completed");
+    assertThat(describe("/queue/busy-key").required("cancelled").asInt()).isEqualTo(5);
+  }
+
+  @Test
+  void eventsWhoseJobsKeepGrowingCanBeDeleted() throws Exception {
+    console.allowFailedRequests();
+    createWithEvents("busy-topic", 3);
+    console.post("/queue", "{'name':'busy-topic','topics':['busy-topic']}", 201);
+    console.open("topic/c1/busy-topic/settings");
+    console.click("Delete events");
+
+    confirmWhileGrowing("busy-topic", "Delete these events");
+
+    assertThat(console.text("The events of busy-topic were deleted.")).isVisible();
+    assertThat(describe("/topic/busy-topic").findValue("start_offset").asInt()).isEqualTo(5);
+  }
+
+  /** Types the name as it is pasted, with spaces, and adds a job before each of two attempts. */
+  private static void confirmWhileGrowing(String topic, String button) throws Exception {
+    assertThat(console.plan()).containsText("3 unfinished jobs");
+    console.field("Type " + topic + " to confirm").fill(" " + topic + " ");
+    console.publish(topic, 1, "{'key':'LAX','value':1}");
+    pressAfterTabs(1, button);
+    assertOutgrown("4 unfinished jobs");
+    console.checkAppearance("confirm-outgrown-" + topic);
+    console.publish(topic, 1, "{'key':'LAX','value':1}");
+    pressAfterTabs(3, button + ", even if they grow");
+  }
+
+  @Test
+  void redriveDoesNotCountWhatTheFilterRemoves() throws Exception {
+    createWithEvents("mixed", 3);
+    console.publish("mixed", 4, "{'value':{'region':'us'}}");
+    console.post("/queue", "{'name':'mixed','topics':['mixed']}", 201);
+    JsonNode lease =
+        console.post("/queue/mixed/take", "{'max_events':7,'wait_ms':20000}", 200).get("lease");
+    console.post("/queue/mixed/ack", "{'reject':%s}".formatted(lease), 200);
+    console
+        .api()
+        .patch("/queue/mixed", Api.object().put("filter", "value.region == 'us'"))
+        .expect(200);
+    console.open("queue/c1/mixed/dead");
+
+    console.click("Redrive all");
+    assertThat(console.plan()).containsText("3 dead letters would be removed");
+    console.click("Redrive now");
+
+    assertThat(console.text("Redrove 4 dead letters. The filter removed 3 dead letters"))
+        .isVisible();
   }
 
   @Test

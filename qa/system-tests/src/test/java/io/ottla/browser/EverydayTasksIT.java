@@ -89,9 +89,13 @@ class EverydayTasksIT {
     commitOffsets("webhook", 2);
     console.open("group/main/webhook");
     console.link("Open the next event of orders/1").click();
-    console.click("Skip for a group…");
+    console.button("Skip for a group…").press("Enter");
+    assertThat(console.plan()).containsText("Group webhook would skip 1 event.");
+    console.checkAppearance("confirm-skip");
 
-    console.click("Skip this event");
+    for (String key : List.of("Tab", "Tab", "Tab", "Enter")) {
+      console.page().keyboard().press(key);
+    }
 
     assertThat(console.text("Skipped 1 event.")).isVisible();
     assertThat(committedOffsets("webhook")).containsExactly("2", "3", "2");

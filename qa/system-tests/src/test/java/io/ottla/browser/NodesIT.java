@@ -107,11 +107,12 @@ class NodesIT {
           .until(() -> other.post("/quorum/recover", Api.object()).status() == 200);
     }
 
-    console.click("Plan a recovery");
+    console.button("Plan a recovery").press("Enter");
     assertThat(console.dialog()).containsText("1, 3");
     assertThat(console.button("Recover the quorum")).isDisabled();
-    console.field("Type recover to confirm").fill("recover");
-    console.click("Recover the quorum");
+    assertThat(console.field("Type recover to confirm")).isFocused();
+    console.checkAppearance("confirm-quorum");
+    console.page().keyboard().type("recover\n");
 
     assertThat(console.dialog()).containsText("The quorum was recovered");
     console.click("Close");
