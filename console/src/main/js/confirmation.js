@@ -26,7 +26,7 @@ function PlanSummary({ plan, takesFocus }) {
   return h(
     'div',
     { ref: element, class: 'plan', role: 'group', 'aria-label': 'Consequences', 'aria-live': 'polite', tabIndex: 0 },
-    h('strong', null, plan.cluster ? `In cluster ${plan.cluster}` : 'On this server'),
+    h('strong', null, plan.cluster ? `In cluster ${plan.cluster}` : 'In this deployment'),
     items.length > 0 ? h('ul', null, items) : h('p', null, 'No events, jobs or offsets are affected.'),
   );
 }
