@@ -102,7 +102,7 @@ function deadLetterButtons(commands, queue, job) {
     commands.button('Redrive', {
       title: `Redrive ${jobName(job)}`,
       submitLabel: 'Redrive now',
-      routineKinds: ['jobs_changed'],
+      routineKinds: ['jobs_changed', 'queue_paused'],
       ...settle('redrive', `Redrove ${jobName(job)}.${whilePaused(queue)}`),
     }),
     commands.button('Discard', {

@@ -86,7 +86,7 @@ final class RouteSamples {
       GET /schedule
         400 invalid_request:limit ?limit=0
       GET /caller
-        400 invalid_request:cluster ?cluster=none
+        400 invalid_request:limit ?limit=1
       GET /events?topic=mine&partition=0&offset=0
         404 cluster_not_found:cluster ?cluster=none
         404 topic_not_found:topic /events?topic=none&partition=0&offset=0
