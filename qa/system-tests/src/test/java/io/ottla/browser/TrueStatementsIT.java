@@ -49,10 +49,10 @@ class TrueStatementsIT {
 
   @Test
   void repeatedSearchFindsWhatWasPublishedMeanwhile() throws Exception {
-    console.createTopic("again");
-    console.open("topic/c1/again?text=late");
+    console.createTopic("searched-twice");
+    console.open("topic/c1/searched-twice?text=late");
     assertThat(console.text("No events.")).isVisible();
-    console.publish("again", 1, "{'value':'late'}");
+    console.publish("searched-twice", 1, "{'value':'late'}");
 
     console.click("Search");
 
