@@ -88,6 +88,15 @@ class WebhookBacklogTest {
   }
 
   @Test
+  void lastAttemptsThatAreGivenBackBecomeNoDeadLetters() {
+    createWebhook(",'max_deliveries':1");
+
+    awaitCount("accepted", EVENTS);
+    assertThat(deliveries).hasSize(EVENTS);
+    assertThat(deliveries.values()).allMatch(List.of("1")::equals);
+  }
+
+  @Test
   void pauseGivesBackTheEventsThatWereTakenAhead() {
     quickRequests = 200;
     createWebhook("");
