@@ -56,10 +56,10 @@ describe('retries', () => {
 
   it('repeat the timestamp of each event with an id, so that they replace no cancelled job', async (t) => {
     const { ottla, requests } = await startStub(t, (request, index) => (index === 0 ? gatewayError(502) : stored(request)));
-    const producer = ottla.producer('t');
+    const producer = ottla.producer('t', { lingerMs: 60_000 });
     const events = [{ id: 'a', timestamp: null }, { id: 'b', timestamp: 5 }, {}].map((event) => ({ ...event, partition: 0 }));
 
-    await Promise.all(events.map((event) => producer.send(event)));
+    await Promise.all([...events.map((event) => producer.send(event)), producer.flush()]);
 
     const [first, retry] = requests.map(({ body }) => body.events.map((event) => event.timestamp));
     assert.ok(first[0] > 5);
@@ -274,7 +274,7 @@ describe('deadlines and cancellation', { concurrency: true }, () => {
       return sleep(8100);
     };
     await ottla.work('q', handle, { signal: stop.signal });
-    assert.deepEqual(requests.at(-1).body, { accept: 'l' });
+    assert.deepEqual(requests.at(-1).body, { accept: ['l'] });
   });
 });
 
