@@ -540,7 +540,7 @@ class WorkerTest(StubTest):
         self.server.reply_with(job(0), job(1, time_limit_ms=600_000), {"lost": []})
         self.ottla.work("q", handle, stop=self.stop)
 
-        self.assertEqual([offsets, self.server.requests[-1].body], [[0, 1], {"accept": "lease-1"}])
+        self.assertEqual([offsets, self.server.requests[-1].body], [[0, 1], {"accept": ["lease-1"]}])
 
 
 class InterfaceTest(StubTest):
