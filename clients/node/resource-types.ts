@@ -101,6 +101,8 @@ export type QueueChanges = QueueSettings & { topics?: string[]; paused?: boolean
 export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
+  /** Whether the caller may change it and its jobs. */
+  may_manage: boolean;
   webhook: boolean;
   status: OpenEnum<QueueStatus>;
   /** The limit for which due jobs wait, if any. */
@@ -328,6 +330,8 @@ export interface Schedule extends Required<NewSchedule> {
   cluster: string;
   paused: boolean;
   owner: string;
+  /** Whether the caller may change, run and delete it. */
+  may_manage: boolean;
   /** The next three times. Empty while it is paused. */
   next_times: string[];
   last_event: ScheduledEvent | null;

@@ -177,6 +177,8 @@ class Queue(QueueChanges):
 
     name: str
     cluster: str
+    #: Whether the caller may change it and its jobs.
+    may_manage: bool
     webhook: bool
     status: Literal[
         "no_topic",
@@ -435,6 +437,8 @@ class Schedule(TypedDict):
     headers: dict[str, str] | None
     paused: bool
     owner: str
+    #: Whether the caller may change, run and delete it.
+    may_manage: bool
     #: The next three times. Empty while it is paused.
     next_times: list[str]
     last_event: ScheduledEvent | None
