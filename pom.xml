@@ -13,12 +13,14 @@
 
   <!-- A module may depend only on modules listed before it. ARCHITECTURE.md describes them. -->
   <modules>
+    <module>driver</module>
     <module>qa/testkit</module>
     <module>ratis-patch</module>
     <module>console</module>
     <module>server</module>
     <module>clients/java</module>
     <module>clients/junit</module>
+    <module>workloads</module>
     <module>qa/tools</module>
     <module>cli</module>
     <module>qa/system-tests</module>
@@ -104,11 +106,13 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-driver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-ratis-patch</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.ottla</groupId><artifactId>ottla-workloads</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version></dependency>
 

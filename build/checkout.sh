@@ -3,9 +3,12 @@
 # for messages and child processes. Packages do not contain it.
 : "${root:?}" "${java_release:?}"
 
-# The modules with a main class. They are built together: the server takes most of the time, and a later build of the others would replace
-# the jars of a running server.
-programs=(server cli qa/tools)
+# The modules whose jars and libraries a package contains.
+packaged=(server cli)
+
+# The modules with a directory of libraries. They are built together: the server takes most of the time, and a later build of the others
+# would replace the jars of a running server.
+programs=("${packaged[@]}" qa/tools)
 
 # Sets `version` and `modules` from the root pom. The first version in that file is the project's.
 read_pom() {

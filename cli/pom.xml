@@ -20,12 +20,15 @@
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-server</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
-    <!-- Help and shell completion read the options of demo, bench and torture. -->
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>runtime</scope></dependency>
-    <!-- Only tests use it directly, but the test scope would remove it from the libraries of the server. -->
+    <!-- Help and shell completion read the options of demo and bench. -->
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-workloads</artifactId><scope>runtime</scope></dependency>
+    <!-- Only tests use these directly, but the test scope would remove them from the libraries of the packages. -->
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-driver</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>runtime</scope></dependency>
 
+    <!-- In a checkout, the launcher adds torture to the help. -->
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
@@ -41,6 +44,27 @@
         <configuration>
           <forceCreation>true</forceCreation>
         </configuration>
+      </plugin>
+      <!-- Packages copy `lib`, so it must not keep the jars of modules that an earlier build depended on. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>stale-modules</id>
+            <phase>prepare-package</phase>
+            <goals><goal>clean</goal></goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/lib</directory>
+                  <includes><include>ottla-*.jar</include></includes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -114,6 +114,7 @@
     <!-- Static resources served by GET /console. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-console</artifactId><scope>runtime</scope></dependency>
 
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-driver</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>

@@ -26,6 +26,7 @@
       <groupId>io.ottla</groupId><artifactId>ottla-cli</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-driver</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><scope>test</scope></dependency>

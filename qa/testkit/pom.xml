@@ -12,10 +12,11 @@
 
   <artifactId>ottla-testkit</artifactId>
   <name>Ottla testkit</name>
-  <description>Test fixtures, including server processes and a plain HTTP client. Independent of the server's code.</description>
+  <description>Test fixtures and golden files. Independent of the server's code.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-driver</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId></dependency>
     <!-- For the package `junit`, which only a test run loads. -->

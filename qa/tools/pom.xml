@@ -12,10 +12,12 @@
 
   <artifactId>ottla-tools</artifactId>
   <name>Ottla tools</name>
-  <description>The demo, the benchmarks, and the fault injection tool (torture).</description>
+  <description>Fault injection (torture) and the comparison with other systems (race). Only a checkout has them.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-driver</artifactId></dependency>
+    <dependency><groupId>io.ottla</groupId><artifactId>ottla-workloads</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-client</artifactId></dependency>
     <!-- The tools run the server as a separate process. They import only its security and disk classes. -->

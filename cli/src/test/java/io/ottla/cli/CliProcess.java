@@ -1,9 +1,9 @@
 package io.ottla.cli;
 
 import io.ottla.cli.terminal.Console;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

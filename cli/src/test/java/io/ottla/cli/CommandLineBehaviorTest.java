@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.Shell.Result;
 import io.ottla.cli.terminal.Console;
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.FreePorts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

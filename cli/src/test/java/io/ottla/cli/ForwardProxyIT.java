@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cli.CliProcess.Result;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;

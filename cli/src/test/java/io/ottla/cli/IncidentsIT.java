@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.ottla.client.consumer.ConsumerConfig;
 import io.ottla.client.consumer.OttlaConsumer;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.FakeServer;
 import io.ottla.testkit.Incidents;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.TmpfsDisk;
 import java.io.IOException;
 import java.net.URI;

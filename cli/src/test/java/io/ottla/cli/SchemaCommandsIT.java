@@ -3,7 +3,7 @@ package io.ottla.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.CliProcess.Result;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -3,13 +3,13 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.driver.FreePorts;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.server.config.TestConfigurations;
-import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -2,16 +2,16 @@ package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.ServerProcess;
 import io.ottla.http.server.RouteAttacks;
 import io.ottla.kafka.server.KafkaAttacks;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.SmallestMemory;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.FreePorts;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.server.config.TestConfigurations;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;

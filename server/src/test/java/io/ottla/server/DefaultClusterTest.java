@@ -3,7 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.BucketDirectories;
+import io.ottla.driver.BucketDirectories;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

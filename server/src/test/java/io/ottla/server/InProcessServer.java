@@ -2,10 +2,10 @@ package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.InvalidConfigurationException;
 import io.ottla.server.config.SettingFlags;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URI;

@@ -102,8 +102,8 @@ class LauncherTest {
     createCheckout();
     createOldFile("server/target/ottla-server.jar");
     createOldFile("server/target/lib/library.jar");
-    createOldFile("qa/tools/target/ottla-tools.jar");
-    createOldFile("qa/tools/target/lib/ottla-client-1.jar");
+    createOldFile("cli/target/ottla-cli.jar");
+    createOldFile("cli/target/lib/ottla-workloads-1.jar");
   }
 
   private Process launch(String command, Map<String, String> environment) throws IOException {
@@ -461,7 +461,7 @@ class LauncherTest {
     createBuiltCheckout();
     Path source = createOldFile("clients/java/src/main/Client.java");
     assertThat(awaitOutput(launch("demo", Map.of())))
-        .contains("qa/tools/target/ottla-tools.jar")
+        .contains("cli/target/ottla-cli.jar")
         .doesNotContain("building");
 
     Files.writeString(source, "changed");

@@ -3,8 +3,8 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.testkit.BucketDirectories;
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.BucketDirectories;
+import io.ottla.driver.FreePorts;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.SettingFlags;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.driver.BucketDirectories;
+import io.ottla.driver.FreePorts;
 import io.ottla.kafka.server.KafkaSocket;
-import io.ottla.testkit.BucketDirectories;
-import io.ottla.testkit.FreePorts;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.Future;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.BucketDirectories;
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.Api;
+import io.ottla.driver.BucketDirectories;
+import io.ottla.driver.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -3,11 +3,11 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.DisconnectingProxy;
-import io.ottla.testkit.DisconnectingProxy.DisconnectPolicy;
+import io.ottla.driver.Api;
+import io.ottla.driver.DisconnectingProxy;
+import io.ottla.driver.DisconnectingProxy.DisconnectPolicy;
+import io.ottla.driver.FreePorts;
 import io.ottla.testkit.FakeServer;
-import io.ottla.testkit.FreePorts;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;

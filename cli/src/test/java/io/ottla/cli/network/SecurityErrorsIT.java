@@ -8,7 +8,7 @@ import io.ottla.client.ServerAddress;
 import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URI;

@@ -116,10 +116,12 @@ class PackageDependenciesTest {
               "platform.json platform.quantity storage.record storage.segment",
               "cluster.serving.append content.schema http.codec http.file http.json"),
           allow("ratis"),
-          allow("testkit"),
-          allow("demo", "testkit"),
-          allow("benchmarks", "testkit client platform.disk platform.quantity security.tls"),
-          allow("torture", "testkit platform.disk security"));
+          allow("driver"),
+          allow("testkit", "driver"),
+          allow("demo", "driver"),
+          allow("benchmarks", "driver platform.disk platform.quantity security.tls"),
+          allow("benchmarks.race", "benchmarks.load client driver testkit"),
+          allow("torture", "driver testkit platform.disk security"));
 
   /** The order within a layer. A package may not import one from a later element of its list. */
   private static final Map<String, List<String>> SUBPACKAGE_ORDER =
@@ -342,7 +344,7 @@ class PackageDependenciesTest {
     "tools.jackson.core, platform.json security state cluster service.webhook"
         + " platform.yaml content http client cli",
     "tools.jackson.databind, platform.json security replication.rpc state cluster"
-        + " content.schema service.admin.backup http testkit demo benchmarks torture",
+        + " content.schema service.admin.backup http driver testkit demo benchmarks torture",
     "tools.jackson.dataformat, platform.yaml http testkit"
   })
   void libraryIsUsedByExactlyTheListedPackages(String library, String users) {

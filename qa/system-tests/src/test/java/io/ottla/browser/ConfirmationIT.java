@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.microsoft.playwright.APIResponse;
 import com.microsoft.playwright.Route;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;

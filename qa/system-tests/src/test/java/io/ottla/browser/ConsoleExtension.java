@@ -11,7 +11,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,11 +2,11 @@ package io.ottla.browser;
 
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.TmpfsDisk;
 import java.io.Closeable;
 import java.io.IOException;

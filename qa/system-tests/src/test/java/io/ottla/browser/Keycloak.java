@@ -3,8 +3,8 @@ package io.ottla.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -4,11 +4,11 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Locator;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.LocalNodes;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

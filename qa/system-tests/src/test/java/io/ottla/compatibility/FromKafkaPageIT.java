@@ -2,11 +2,11 @@ package io.ottla.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.KafkaCluster;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.ottla.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.net.URI;

@@ -2,7 +2,7 @@ package io.ottla.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.nio.file.Path;

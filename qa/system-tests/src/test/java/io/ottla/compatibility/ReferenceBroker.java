@@ -1,6 +1,6 @@
 package io.ottla.compatibility;
 
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

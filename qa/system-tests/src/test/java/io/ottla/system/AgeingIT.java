@@ -3,9 +3,9 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerMemory;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerMemory;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.SmallestMemory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -3,13 +3,13 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.ServerProcess;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.Chromium;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

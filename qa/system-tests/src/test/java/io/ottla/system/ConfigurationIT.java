@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

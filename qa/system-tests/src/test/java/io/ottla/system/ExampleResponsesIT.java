@@ -4,14 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Comparator.comparingInt;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.Golden;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
 import io.ottla.testkit.openapi.ApiRequest.Location;

@@ -3,7 +3,7 @@ package io.ottla.system;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.Chromium;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

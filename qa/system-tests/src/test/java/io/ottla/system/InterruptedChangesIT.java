@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.Api.Reply;
+import io.ottla.driver.Api;
+import io.ottla.driver.Api.Reply;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LoadPause;
-import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.Seeds;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

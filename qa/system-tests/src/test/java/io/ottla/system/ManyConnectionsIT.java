@@ -3,8 +3,8 @@ package io.ottla.system;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;

@@ -3,8 +3,8 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.DisconnectingProxy;
+import io.ottla.driver.Api;
+import io.ottla.driver.DisconnectingProxy;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.ottla.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.LocalNodes;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.TmpfsDisk;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,11 +3,11 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.LoadPause;
-import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.Seeds;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

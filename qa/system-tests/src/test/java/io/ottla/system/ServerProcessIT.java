@@ -3,9 +3,9 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

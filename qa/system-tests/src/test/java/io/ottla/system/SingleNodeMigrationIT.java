@@ -2,9 +2,9 @@ package io.ottla.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

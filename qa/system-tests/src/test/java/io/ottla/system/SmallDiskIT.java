@@ -3,12 +3,12 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.BucketDirectories;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.BucketDirectories;
-import io.ottla.testkit.FreePorts;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.TmpfsDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;

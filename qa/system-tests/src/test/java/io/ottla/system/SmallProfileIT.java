@@ -3,8 +3,8 @@ package io.ottla.system;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.SmallestMemory;
 import java.net.Socket;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.ottla.system;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.SmallestMemory;
 import java.io.File;
 import java.io.IOException;

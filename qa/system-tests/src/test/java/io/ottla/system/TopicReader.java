@@ -1,6 +1,6 @@
 package io.ottla.system;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.util.Map;
 import java.util.SortedMap;

@@ -2,9 +2,9 @@ package io.ottla.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.LineStream;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.LineStream;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,6 @@
 package io.ottla.testkit;
 
+import io.ottla.driver.Api;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;

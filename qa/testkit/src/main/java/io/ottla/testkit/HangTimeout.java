@@ -1,5 +1,6 @@
 package io.ottla.testkit;
 
+import io.ottla.driver.DefaultTimeout;
 import java.time.Duration;
 
 /**
@@ -11,8 +12,7 @@ public final class HangTimeout {
    * The limit of one wait, such as for a condition, a response or a process. Default: 2 minutes.
    * {@code -Dottla.hang.seconds=N} changes it, for example to see an expected failure sooner.
    */
-  public static final Duration DURATION =
-      Duration.ofSeconds(Integer.getInteger("ottla.hang.seconds", 120));
+  public static final Duration DURATION = DefaultTimeout.DURATION;
 
   /** {@link #DURATION} in seconds. */
   public static final long SECONDS = DURATION.toSeconds();

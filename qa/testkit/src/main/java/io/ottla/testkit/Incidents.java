@@ -2,6 +2,7 @@ package io.ottla.testkit;
 
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -1,5 +1,10 @@
 package io.ottla.testkit;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.ottla.testkit;
 
+import io.ottla.driver.DisconnectingProxy;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

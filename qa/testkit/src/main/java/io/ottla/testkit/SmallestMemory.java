@@ -1,5 +1,6 @@
 package io.ottla.testkit;
 
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

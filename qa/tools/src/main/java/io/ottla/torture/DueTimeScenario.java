@@ -1,7 +1,7 @@
 package io.ottla.torture;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.BucketDirectories;
+import io.ottla.driver.Api;
+import io.ottla.driver.BucketDirectories;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeUnderTest;
 import io.ottla.torture.run.Run;

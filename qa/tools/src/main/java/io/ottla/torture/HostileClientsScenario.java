@@ -1,7 +1,7 @@
 package io.ottla.torture;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerMemory;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerMemory;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.hostile.HostileClients;
 import io.ottla.torture.hostile.LatencyCanary;

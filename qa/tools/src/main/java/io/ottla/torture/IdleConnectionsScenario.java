@@ -1,8 +1,8 @@
 package io.ottla.torture;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.ServerMemory;
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerMemory;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.hostile.LatencyCanary;
 import io.ottla.torture.hostile.LatencyCanary.PublishStats;

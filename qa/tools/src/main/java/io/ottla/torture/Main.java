@@ -1,6 +1,6 @@
 package io.ottla.torture;
 
-import io.ottla.testkit.PackagedServer;
+import io.ottla.driver.PackagedServer;
 import io.ottla.torture.combined.CombinedScenario;
 import io.ottla.torture.damage.FileDamageScenario;
 import io.ottla.torture.history.Anomaly;

@@ -1,8 +1,8 @@
 package io.ottla.torture;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.RawConnection;
-import io.ottla.testkit.ServerMemory;
+import io.ottla.driver.Api;
+import io.ottla.driver.RawConnection;
+import io.ottla.driver.ServerMemory;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
 import io.ottla.testkit.openapi.Operation;

@@ -1,6 +1,6 @@
 package io.ottla.torture;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.History;
 import io.ottla.torture.history.ReplicaFiles;

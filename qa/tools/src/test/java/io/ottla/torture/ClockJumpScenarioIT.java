@@ -2,11 +2,11 @@ package io.ottla.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.Seeds;
-import io.ottla.testkit.ServerProcess;
 import io.ottla.torture.clock.ClockShifter;
 import io.ottla.torture.run.Run;
 import io.ottla.torture.run.ServerUnderTest;

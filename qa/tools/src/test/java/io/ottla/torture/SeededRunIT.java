@@ -3,7 +3,7 @@ package io.ottla.torture;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.node.membership.Build;
+import io.ottla.driver.EventSource;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -14,7 +15,6 @@ import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
-import io.ottla.testkit.EventSource;
 import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
 import java.io.IOException;

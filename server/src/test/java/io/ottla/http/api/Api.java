@@ -98,7 +98,7 @@ final class Api {
     return send("POST", path, body);
   }
 
-  /** See {@link io.ottla.testkit.Api#restore(String, JsonNode)}. The body may use single quotes. */
+  /** See {@link io.ottla.driver.Api#restore(String, JsonNode)}. The body may use single quotes. */
   Response restore(String query, String body) {
     return awaitRestore(post("/restore?" + query, body.replace('\'', '"')));
   }
@@ -116,9 +116,9 @@ final class Api {
 
   /** Waits for the restore with this id. */
   Response awaitRestore(String id) {
-    var started = io.ottla.testkit.Api.object().put("id", id).put("state", "running");
-    try (var api = new io.ottla.testkit.Api(URI.create("http://127.0.0.1:" + port.getAsInt()))) {
-      var outcome = api.awaitRestore(new io.ottla.testkit.Api.Reply(202, started));
+    var started = io.ottla.driver.Api.object().put("id", id).put("state", "running");
+    try (var api = new io.ottla.driver.Api(URI.create("http://127.0.0.1:" + port.getAsInt()))) {
+      var outcome = api.awaitRestore(new io.ottla.driver.Api.Reply(202, started));
       String type = outcome.status() == 201 ? "application/json" : "application/problem+json";
       return new Response(outcome.status(), type + "; charset=utf-8", outcome.body().toString());
     } catch (IOException e) {

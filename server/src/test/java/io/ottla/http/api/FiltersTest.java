@@ -1,11 +1,11 @@
 package io.ottla.http.api;
 
-import static io.ottla.testkit.Api.urlEncode;
+import static io.ottla.driver.Api.urlEncode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.EventSource;
 import io.ottla.state.group.cursor.Cursor;
-import io.ottla.testkit.EventSource;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
-import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

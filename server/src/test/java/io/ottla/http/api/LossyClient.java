@@ -3,8 +3,8 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.LineStream;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.LineStream;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;

@@ -3,10 +3,10 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.RawConnection;
+import io.ottla.driver.RawConnection.RawResponse;
 import io.ottla.http.wire.body.BodyReader;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.RawConnection;
-import io.ottla.testkit.RawConnection.RawResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import com.networknt.schema.Error;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
-import io.ottla.testkit.RawConnection.RawResponse;
+import io.ottla.driver.RawConnection.RawResponse;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.Operation;
 import java.util.ArrayList;

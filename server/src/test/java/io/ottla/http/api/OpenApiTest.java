@@ -3,9 +3,9 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.RawConnection;
+import io.ottla.driver.RawConnection.RawResponse;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.RawConnection;
-import io.ottla.testkit.RawConnection.RawResponse;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
 import io.ottla.testkit.openapi.ApiRequest.Location;

@@ -373,7 +373,7 @@ class PermissionsTest {
     HttpResponse<String> started = send("eraser", "POST /topic/people/erasures {\"keys\":[\"k\"]}");
 
     assertThat(started.statusCode()).isEqualTo(202);
-    String id = io.ottla.testkit.Api.parse(started.body()).path("id").asString();
+    String id = io.ottla.driver.Api.parse(started.body()).path("id").asString();
     assertThat(status("eraser", "GET /topic/people/erasures/" + id)).isEqualTo(200);
     assertThat(send("eraser", "GET /topic/people/erasures?cluster=c1").body()).contains(id);
     for (String line :

@@ -1,7 +1,7 @@
 package io.ottla.http.api;
 
+import static io.ottla.driver.Api.urlEncode;
 import static io.ottla.http.api.KeyedTopic.valuesOf;
-import static io.ottla.testkit.Api.urlEncode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

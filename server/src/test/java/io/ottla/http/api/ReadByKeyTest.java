@@ -1,14 +1,15 @@
 package io.ottla.http.api;
 
+import static io.ottla.driver.Api.parse;
+import static io.ottla.driver.Api.urlEncode;
 import static io.ottla.http.api.KeyedTopic.valuesOf;
-import static io.ottla.testkit.Api.parse;
-import static io.ottla.testkit.Api.urlEncode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
 import io.ottla.content.schema.WireFormat;
+import io.ottla.driver.LineStream;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.KeyOrder;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
@@ -18,7 +19,6 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.LineStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;

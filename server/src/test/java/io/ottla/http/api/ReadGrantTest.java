@@ -1,6 +1,6 @@
 package io.ottla.http.api;
 
-import static io.ottla.testkit.Api.urlEncode;
+import static io.ottla.driver.Api.urlEncode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -18,6 +18,7 @@ import io.ottla.cluster.api.KeyIndex;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.ReadFilter;
+import io.ottla.driver.EventSource;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
@@ -38,7 +39,6 @@ import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.index.IndexLookup;
 import io.ottla.storage.index.IndexQuery;
-import io.ottla.testkit.EventSource;
 import io.ottla.testkit.HangTimeout;
 import java.net.URI;
 import java.nio.file.Files;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.testkit.EventSource;
-import io.ottla.testkit.EventSource.Event;
+import io.ottla.driver.EventSource;
+import io.ottla.driver.EventSource.Event;
+import io.ottla.driver.LineStream;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.LineStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;

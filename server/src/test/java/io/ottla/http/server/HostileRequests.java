@@ -2,10 +2,10 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.ottla.driver.Api;
 import io.ottla.http.server.RouteSamples.Sample;
 import io.ottla.http.wire.body.BodyReader;
 import io.ottla.http.wire.head.MediaType;
-import io.ottla.testkit.Api;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.ottla.driver.FreePorts;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,11 +3,11 @@ package io.ottla.http.server;
 import static io.ottla.server.Attack.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
 import io.ottla.http.server.AttackSocket.Response;
 import io.ottla.http.server.RouteSamples.Sample;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.server.Attack;
-import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;

@@ -2,16 +2,16 @@ package io.ottla.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.Api.Reply;
+import io.ottla.driver.RawConnection;
+import io.ottla.driver.RawConnection.RawResponse;
 import io.ottla.http.routing.Route;
 import io.ottla.http.server.RouteSamples.Rejection;
 import io.ottla.http.server.RouteSamples.Sample;
 import io.ottla.kafka.server.SecuredServerFixture;
 import io.ottla.server.RejectionChecks;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.Api.Reply;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.RawConnection;
-import io.ottla.testkit.RawConnection.RawResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.DataInputStream;

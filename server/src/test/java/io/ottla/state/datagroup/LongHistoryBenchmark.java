@@ -2,17 +2,17 @@ package io.ottla.state.datagroup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.BucketDirectories;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.state.datagroup.DataGroupCheckpoint.PartitionCheckpoint;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.BucketDirectories;
-import io.ottla.testkit.FreePorts;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -2,17 +2,17 @@ package io.ottla.compatibility.ecosystem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.Pem;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
-import io.ottla.testkit.LocalNodes;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

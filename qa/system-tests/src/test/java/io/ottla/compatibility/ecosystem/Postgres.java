@@ -1,7 +1,7 @@
 package io.ottla.compatibility.ecosystem;
 
 import io.ottla.compatibility.ReferenceClient;
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package io.ottla.system.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.ServerProcess;
 import io.ottla.system.History;
 import io.ottla.system.TestServer;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.Seeds;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

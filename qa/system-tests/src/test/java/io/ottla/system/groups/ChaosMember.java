@@ -1,6 +1,6 @@
 package io.ottla.system.groups;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.time.Duration;

@@ -3,10 +3,10 @@ package io.ottla.system.groups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ottla.driver.Api;
 import io.ottla.system.History;
 import io.ottla.system.SharedServer;
 import io.ottla.system.Writers;
-import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package io.ottla.system.groups;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.LineStream;
 import io.ottla.system.groups.GroupHistory.Assignment;
 import io.ottla.system.groups.GroupHistory.Commit;
 import io.ottla.system.groups.GroupHistory.CommitType;
 import io.ottla.system.groups.GroupHistory.DeliveredEvent;
 import io.ottla.system.groups.GroupHistory.Outcome;
 import io.ottla.system.groups.GroupHistory.Span;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.LineStream;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;

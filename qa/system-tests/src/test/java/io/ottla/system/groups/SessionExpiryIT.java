@@ -2,10 +2,10 @@ package io.ottla.system.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
 import io.ottla.system.History;
 import io.ottla.system.SharedServer;
 import io.ottla.system.Writers;
-import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

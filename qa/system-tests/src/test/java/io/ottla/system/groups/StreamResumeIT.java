@@ -2,15 +2,15 @@ package io.ottla.system.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.EventSource;
+import io.ottla.driver.EventSource.Event;
+import io.ottla.driver.ServerProcess;
 import io.ottla.system.History;
 import io.ottla.system.TestServer;
 import io.ottla.system.Writers;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.EventSource;
-import io.ottla.testkit.EventSource.Event;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,11 +3,11 @@ package io.ottla.system.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.ServerProcess;
 import io.ottla.system.TestServer;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
-import io.ottla.testkit.LocalNodes;
-import io.ottla.testkit.ServerProcess;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;

@@ -3,7 +3,7 @@ package io.ottla.system.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

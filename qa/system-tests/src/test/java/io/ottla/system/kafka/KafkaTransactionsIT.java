@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.Api;
 import io.ottla.system.SharedServer;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.ottla.system.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.driver.Api;
 import io.ottla.system.SharedServer;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.KafkaCluster;
 import java.nio.ByteBuffer;
 import java.time.Duration;

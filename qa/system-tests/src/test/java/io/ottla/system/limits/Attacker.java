@@ -1,7 +1,7 @@
 package io.ottla.system.limits;
 
+import io.ottla.driver.Api;
 import io.ottla.state.limit.StateKind;
-import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

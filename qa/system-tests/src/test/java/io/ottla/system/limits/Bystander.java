@@ -3,7 +3,7 @@ package io.ottla.system.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -4,8 +4,8 @@ import static io.ottla.system.matrix.MatrixAssertions.assertProblem;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.Api.Reply;
+import io.ottla.driver.Api;
+import io.ottla.driver.Api.Reply;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URI;

@@ -4,7 +4,7 @@ import static io.ottla.system.matrix.MatrixAssertions.assertProblem;
 import static io.ottla.system.matrix.MatrixAssertions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api.Reply;
+import io.ottla.driver.Api.Reply;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.function.Executable;

@@ -4,7 +4,7 @@ import static io.ottla.system.matrix.MatrixAssertions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.ottla.system.matrix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api.Reply;
+import io.ottla.driver.Api.Reply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -3,8 +3,8 @@ package io.ottla.system.matrix;
 import static io.ottla.system.matrix.MatrixAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
 import io.ottla.state.limit.StateKind;
-import io.ottla.testkit.Api;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;

@@ -3,7 +3,7 @@ package io.ottla.system.matrix;
 import static io.ottla.system.matrix.MatrixAssertions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.ottla.system.matrix;
 import static io.ottla.system.matrix.MatrixAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.Api.Reply;
 import io.ottla.state.limit.StateKind;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.Api.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -3,7 +3,7 @@ package io.ottla.system.matrix;
 import static io.ottla.system.matrix.MatrixAssertions.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

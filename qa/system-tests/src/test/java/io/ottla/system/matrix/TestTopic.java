@@ -3,9 +3,9 @@ package io.ottla.system.matrix;
 import static io.ottla.system.matrix.MatrixAssertions.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.Api.Reply;
-import io.ottla.testkit.EventSource;
+import io.ottla.driver.Api;
+import io.ottla.driver.Api.Reply;
+import io.ottla.driver.EventSource;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.LocalNodes;
+import io.ottla.driver.ServerProcess;
 import io.ottla.system.TestServer;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.LoadPause;
-import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.Seeds;
-import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

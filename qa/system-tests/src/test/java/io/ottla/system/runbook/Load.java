@@ -3,8 +3,8 @@ package io.ottla.system.runbook;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.Api;
 import io.ottla.system.TopicReader;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.time.Duration;

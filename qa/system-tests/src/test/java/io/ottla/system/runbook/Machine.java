@@ -3,10 +3,10 @@ package io.ottla.system.runbook;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.DirectoryTrees;
+import io.ottla.driver.FreePorts;
 import io.ottla.system.TestServer;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.DirectoryTrees;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URI;

@@ -3,9 +3,9 @@ package io.ottla.system.runbook;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
 import io.ottla.system.TestServer;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.ottla.system.runbook;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.BucketDirectories;
+import io.ottla.driver.Api;
+import io.ottla.driver.BucketDirectories;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

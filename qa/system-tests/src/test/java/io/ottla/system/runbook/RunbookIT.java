@@ -3,8 +3,8 @@ package io.ottla.system.runbook;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.BucketDirectories;
-import io.ottla.testkit.DirectoryTrees;
+import io.ottla.driver.BucketDirectories;
+import io.ottla.driver.DirectoryTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.ottla.testkit.openapi;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

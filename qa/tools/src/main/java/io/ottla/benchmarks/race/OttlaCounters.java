@@ -1,6 +1,6 @@
 package io.ottla.benchmarks.race;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.HashMap;

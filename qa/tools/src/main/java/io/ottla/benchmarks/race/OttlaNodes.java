@@ -1,7 +1,7 @@
 package io.ottla.benchmarks.race;
 
 import io.ottla.client.consumer.OttlaWorker;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.MachineNetwork;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.ottla.benchmarks.race;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.RawConnection;
+import io.ottla.driver.Api;
+import io.ottla.driver.RawConnection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.ottla.benchmarks.race;
 
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.benchmarks.race.ComparisonHarness.Protocol;
-import io.ottla.testkit.Api;
-import io.ottla.testkit.EventSource;
+import io.ottla.driver.Api;
+import io.ottla.driver.EventSource;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;

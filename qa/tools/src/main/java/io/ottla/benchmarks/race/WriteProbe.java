@@ -1,6 +1,6 @@
 package io.ottla.benchmarks.race;
 
-import io.ottla.testkit.RawConnection;
+import io.ottla.driver.RawConnection;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;

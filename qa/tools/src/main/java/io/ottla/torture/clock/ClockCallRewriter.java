@@ -1,6 +1,6 @@
 package io.ottla.torture.clock;
 
-import io.ottla.testkit.PackagedServer;
+import io.ottla.driver.PackagedServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.classfile.ClassFile;

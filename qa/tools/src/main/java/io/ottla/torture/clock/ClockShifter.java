@@ -1,6 +1,6 @@
 package io.ottla.torture.clock;
 
-import io.ottla.testkit.PackagedServer;
+import io.ottla.driver.PackagedServer;
 import io.ottla.torture.run.AgentJar;
 import java.io.IOException;
 import java.nio.file.Files;

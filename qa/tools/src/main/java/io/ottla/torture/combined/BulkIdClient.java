@@ -1,6 +1,6 @@
 package io.ottla.torture.combined;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.time.Duration;
 import tools.jackson.databind.JsonNode;

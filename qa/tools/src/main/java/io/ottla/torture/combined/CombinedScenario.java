@@ -1,7 +1,7 @@
 package io.ottla.torture.combined;
 
+import io.ottla.driver.PackagedServer;
 import io.ottla.testkit.LoadPause;
-import io.ottla.testkit.PackagedServer;
 import io.ottla.torture.combined.Coverage.Feature;
 import io.ottla.torture.combined.Deployment.Fault;
 import io.ottla.torture.history.Anomaly;

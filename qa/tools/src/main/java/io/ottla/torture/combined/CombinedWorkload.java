@@ -3,7 +3,7 @@ package io.ottla.torture.combined;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.torture.combined.Coverage.Feature;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;

@@ -1,8 +1,8 @@
 package io.ottla.torture.combined;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
-import io.ottla.testkit.PackagedServer;
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
+import io.ottla.driver.PackagedServer;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.ReplicaFiles;
 import io.ottla.torture.nodes.Machine;

@@ -1,6 +1,6 @@
 package io.ottla.torture.combined;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.time.Instant;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;

@@ -1,6 +1,6 @@
 package io.ottla.torture.combined;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.LoadPause;
 import io.ottla.torture.combined.Coverage.Feature;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.ottla.torture.combined;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

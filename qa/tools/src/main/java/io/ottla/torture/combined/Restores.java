@@ -1,6 +1,6 @@
 package io.ottla.torture.combined;
 
-import io.ottla.testkit.BucketDirectories;
+import io.ottla.driver.BucketDirectories;
 import io.ottla.testkit.LoadPause;
 import io.ottla.torture.combined.RestoredState.Rollback;
 import io.ottla.torture.history.Anomaly;

@@ -1,8 +1,8 @@
 package io.ottla.torture.combined;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
+import io.ottla.driver.PackagedServer;
 import io.ottla.testkit.LoadPause;
-import io.ottla.testkit.PackagedServer;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;
 import io.ottla.torture.run.ServerUnderTest;

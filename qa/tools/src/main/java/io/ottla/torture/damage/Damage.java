@@ -1,6 +1,6 @@
 package io.ottla.torture.damage;
 
-import io.ottla.testkit.DirectoryTrees;
+import io.ottla.driver.DirectoryTrees;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

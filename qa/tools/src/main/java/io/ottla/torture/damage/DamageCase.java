@@ -1,7 +1,7 @@
 package io.ottla.torture.damage;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.DirectoryTrees;
+import io.ottla.driver.Api;
+import io.ottla.driver.DirectoryTrees;
 import io.ottla.torture.damage.BaseDeployment.Variant;
 import io.ottla.torture.run.RetryingRequests;
 import io.ottla.torture.run.Workspace;

@@ -1,6 +1,6 @@
 package io.ottla.torture.damage;
 
-import io.ottla.testkit.DirectoryTrees;
+import io.ottla.driver.DirectoryTrees;
 import io.ottla.torture.damage.BaseDeployment.Variant;
 import io.ottla.torture.damage.DamageCase.InjectedFault;
 import io.ottla.torture.damage.DamageCase.Mode;

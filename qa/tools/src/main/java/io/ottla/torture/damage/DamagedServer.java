@@ -1,7 +1,7 @@
 package io.ottla.torture.damage;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.Api;
+import io.ottla.driver.FreePorts;
 import io.ottla.torture.history.ReplicaFiles;
 import io.ottla.torture.run.ServerUnderTest;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.ottla.torture.damage;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

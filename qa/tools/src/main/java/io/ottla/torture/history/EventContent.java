@@ -1,6 +1,6 @@
 package io.ottla.torture.history;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.zip.CRC32C;

@@ -1,6 +1,6 @@
 package io.ottla.torture.hostile;
 
-import io.ottla.testkit.RawConnection;
+import io.ottla.driver.RawConnection;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.Findings;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.ottla.torture.hostile;
 
-import io.ottla.testkit.RawConnection;
+import io.ottla.driver.RawConnection;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
 import io.ottla.testkit.openapi.Operation;

@@ -1,7 +1,7 @@
 package io.ottla.torture.load;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.LineStream;
+import io.ottla.driver.Api;
+import io.ottla.driver.LineStream;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.History;
 import io.ottla.torture.history.OffsetContinuityChecker;

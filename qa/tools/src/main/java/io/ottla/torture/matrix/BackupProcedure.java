@@ -1,6 +1,6 @@
 package io.ottla.torture.matrix;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package io.ottla.torture.matrix;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.BucketDirectories;
+import io.ottla.driver.Api;
+import io.ottla.driver.BucketDirectories;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.Findings;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.ottla.torture.matrix;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeUnderTest;
 import java.io.IOException;

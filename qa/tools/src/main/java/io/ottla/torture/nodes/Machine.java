@@ -1,6 +1,6 @@
 package io.ottla.torture.nodes;
 
-import io.ottla.testkit.FreePorts;
+import io.ottla.driver.FreePorts;
 import io.ottla.testkit.MachineNetwork;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.ottla.torture.nodes;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;

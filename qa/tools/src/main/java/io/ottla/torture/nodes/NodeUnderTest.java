@@ -1,9 +1,9 @@
 package io.ottla.torture.nodes;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.DirectoryTrees;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.Api;
+import io.ottla.driver.DirectoryTrees;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import io.ottla.torture.clock.ClockShifter;
 import io.ottla.torture.run.ServerUnderTest;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.ottla.torture.nodes;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import io.ottla.torture.nodes.ScheduleChecker.Event;
 import io.ottla.torture.run.RetryingRequests;
 import io.ottla.torture.run.Run;

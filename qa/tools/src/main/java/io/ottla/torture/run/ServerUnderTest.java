@@ -1,8 +1,8 @@
 package io.ottla.torture.run;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.PackagedServer;
-import io.ottla.testkit.ServerProcess;
+import io.ottla.driver.Api;
+import io.ottla.driver.PackagedServer;
+import io.ottla.driver.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.ottla.torture.run;
 
-import io.ottla.testkit.DirectoryTrees;
+import io.ottla.driver.DirectoryTrees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

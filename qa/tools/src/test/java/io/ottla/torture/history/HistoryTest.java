@@ -2,7 +2,7 @@ package io.ottla.torture.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Api;
+import io.ottla.driver.Api;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;

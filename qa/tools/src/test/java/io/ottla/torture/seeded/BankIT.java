@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.ottla.testkit.Api;
-import io.ottla.testkit.DisconnectingProxy;
+import io.ottla.driver.Api;
+import io.ottla.driver.DisconnectingProxy;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.testkit.Seeds;

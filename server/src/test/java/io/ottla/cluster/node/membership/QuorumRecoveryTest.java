@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFiles;
+import io.ottla.driver.FreePorts;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;

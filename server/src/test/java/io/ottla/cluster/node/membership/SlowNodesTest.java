@@ -4,6 +4,7 @@ import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.driver.FreePorts;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -14,7 +15,6 @@ import io.ottla.replication.rpc.PeerTls;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
-import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

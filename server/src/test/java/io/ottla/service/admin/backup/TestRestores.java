@@ -3,9 +3,9 @@ package io.ottla.service.admin.backup;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.backup.restore.RestoreProgress;
+import io.ottla.driver.Api;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.RestoreRecord;
-import io.ottla.testkit.Api;
 import java.util.Optional;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
