@@ -1,6 +1,6 @@
 // Test harness: killable processes, and a proxy that drops responses. Also used by the client and recipe tests.
 import assert from 'node:assert/strict';
-import { execSync, spawn } from 'node:child_process';
+import { execSync, spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
@@ -23,13 +23,28 @@ export async function until(condition) {
   throw new Error(`Timed out waiting for: ${condition}`, { cause });
 }
 
-/** Starts a process that is killed when the test `t` ends. `output` collects its standard output. */
+/** Kills a process and its descendants. It is stopped first, so that it starts no more of them. */
+function killTree(pid) {
+  try {
+    process.kill(pid, 'SIGSTOP');
+    const children = spawnSync('pgrep', ['-P', pid], { encoding: 'utf8' }).stdout?.match(/\d+/g) ?? [];
+    children.map(Number).forEach(killTree);
+    process.kill(pid, 'SIGKILL');
+  } catch (error) {
+    if (error.code !== 'ESRCH') throw error;
+  }
+}
+
+/** Starts a process that is killed, with its descendants, when the test `t` ends. `output` collects its standard output. */
 export function start(t, [command, ...args], env = {}) {
   const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
   const exitCode = once(child, 'close').then(([code]) => code);
   const program = { output: '', exitCode, kill: (signal = 'SIGKILL') => (child.kill(signal), exitCode) };
   child.stdout.on('data', (data) => (program.output += data));
-  t.after(() => program.kill());
+  t.after(() => {
+    if (child.pid && child.exitCode === null && child.signalCode === null) killTree(child.pid);
+    return exitCode;
+  });
   return program;
 }
 
