@@ -2,8 +2,10 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.limit.StateUsage;
@@ -40,7 +42,8 @@ public final class DescribeLimits {
   }
 
   /**
-   * Queries the leaders of all groups, and blocks for their responses.
+   * Queries the leaders of all groups, and blocks for their responses. It waits for an election or
+   * a leadership transfer, but only until one group has proved to be unavailable.
    *
    * @param name empty for the default cluster
    */
@@ -54,7 +57,7 @@ public final class DescribeLimits {
     List<GroupUsage> report = new ArrayList<>(metadataUsage(view));
     List<Integer> unavailable = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
-      Optional<List<StateUsage>> response = group.tryQueryLeader(new LeaderQuery.ReportUsage());
+      Optional<List<StateUsage>> response = queryUsage(cluster, group, unavailable.isEmpty());
       if (response.isEmpty()) {
         unavailable.add(group.number());
       }
@@ -63,6 +66,15 @@ public final class DescribeLimits {
       }
     }
     return new LimitsReport(cluster.name(), report, unavailable);
+  }
+
+  private static Optional<List<StateUsage>> queryUsage(
+      ServingCluster cluster, DataGroup group, boolean awaitsLeader) {
+    var query = new LeaderQuery.ReportUsage();
+    return ServiceResult.of(() ->
+            LeaderRetry.callAcrossCoordinators(
+                cluster, () -> group.queryLeader(query), () -> awaitsLeader))
+        .toOptional();
   }
 
   /** Returns the usage of the metadata and of the data groups with a local leader. Does no I/O. */

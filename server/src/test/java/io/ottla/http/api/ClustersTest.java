@@ -206,11 +206,13 @@ class ClustersTest {
     List<JsonNode> leaders = leaders("led");
 
     Response stopped = api.post(broker + "/stop", "{\"mode\":\"crash\"}");
+    JsonNode limitsDuringElection = api.get("/limits?cluster=c1").ok(200);
     Response stoppedAgain = api.post(broker + "/stop", null);
     JsonNode described = api.get("/cluster/c1").ok(200).get("brokers").get(2);
     Response started = api.post(broker + "/start", null);
 
     assertThat(stopped.text()).isEqualTo("{\"id\":3,\"state\":\"stopped\"}\n");
+    assertThat(limitsDuringElection.get("unavailable_raft_groups")).isEmpty();
     assertThat(stoppedAgain.text()).isEqualTo(stopped.text());
     assertThat(described.get("state").asString()).isEqualTo("stopped");
     assertThat(started.text()).isEqualTo("{\"id\":3,\"state\":\"running\"}\n");
