@@ -10,6 +10,7 @@ import io.ottla.state.queue.DeliveryRules;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.ThrottleCommand;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -32,6 +34,7 @@ import java.util.function.Supplier;
 final class QueueReconciler {
   private final Supplier<ClusterView> views;
   private final BooleanSupplier readBarrier;
+  private final LongSupplier wallMs;
   private final Map<Integer, Pass> previousByGroup = new HashMap<>();
 
   /**
@@ -68,8 +71,9 @@ final class QueueReconciler {
    *
    * @param readBarrier blocks until the view is current, and returns whether that succeeded
    */
-  QueueReconciler(Supplier<ClusterView> views, BooleanSupplier readBarrier) {
+  QueueReconciler(Supplier<ClusterView> views, BooleanSupplier readBarrier, LongSupplier wallMs) {
     this.views = views;
+    this.wallMs = wallMs;
     this.readBarrier = readBarrier;
   }
 
@@ -109,6 +113,7 @@ final class QueueReconciler {
       }
       if (upgrades && !table.contains(key)) {
         commands.add(upgrade(key));
+        remainingHold(latestView, key).ifPresent(commands::add);
       }
       if (!table.deliveryRules(key).equals(desired.rules())) {
         commands.add(new DataCommand.OfQueue(key, new QueueCommand.Configure(desired.rules())));
@@ -121,6 +126,13 @@ final class QueueReconciler {
 
   private static DataCommand upgrade(QueueKey key) {
     return new DataCommand.OfQueue(key, new QueueCommand.Upgrade());
+  }
+
+  private Optional<DataCommand> remainingHold(ClusterView view, QueueKey key) {
+    return view.queueOfSource(key.sourceId())
+        .map(queue -> queue.heldUntilMs() - wallMs.getAsLong())
+        .filter(delayMs -> delayMs > 0)
+        .map(delayMs -> new DataCommand.OfQueue(key, new ThrottleCommand.Hold(delayMs)));
   }
 
   /**

@@ -93,7 +93,8 @@ public final class Reconciler implements AutoCloseable {
     this.idleTracker = idleTracker;
     this.cluster = cluster;
     this.queueLosses = new QueueLossLog(cluster.clock().millis());
-    this.queues = new QueueReconciler(cluster::view, cluster::awaitCurrentView);
+    this.queues =
+        new QueueReconciler(cluster::view, cluster::awaitCurrentView, cluster.clock()::wallMs);
     this.updateMetadata = updateMetadata;
     this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }

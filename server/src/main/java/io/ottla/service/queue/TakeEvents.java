@@ -383,7 +383,7 @@ public final class TakeEvents {
         ThrottledQueues.passTurn(queue);
       }
       while (needsEvents() && !cancelled.isDone()) {
-        queue = queue.refresh().orElseThrow(() -> Queues.notFound(queue.queue().name()));
+        queue = queue.latest();
         if (!waitingWorkers.isServed(queue) && !queue.isAnyPartitionReady()) {
           queue.awaitReady();
         }

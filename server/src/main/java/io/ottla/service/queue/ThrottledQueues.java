@@ -25,10 +25,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 
 /** The operations that are specific to a queue's {@link DeliverySettings}, and holds. Stateless. */
 public final class ThrottledQueues {
   public static final long MAX_HOLD_MS = 86_400_000;
+
+  /** The stored end of a hold is rounded up to this, so that many holds share a metadata write. */
+  private static final long STORED_HOLD_STEP_MS = 1000;
 
   private ThrottledQueues() {}
 
@@ -103,18 +107,41 @@ public final class ThrottledQueues {
   }
 
   /**
-   * Suspends the deliveries of some partitions, and blocks until that is committed.
+   * Suspends the deliveries of the view's topics, and blocks until that is committed. If the view
+   * has all topics, the hold also covers the partitions and topics that are added while it lasts.
    *
    * @param delayMs from 1 to {@link #MAX_HOLD_MS}. A longer hold stays in effect
    */
   public static void hold(ServedQueue queue, long delayMs) {
     requireLevel(queue.cluster().featureLevel(), "hold_ms requires");
-    submitToAll(queue, queue.partitions(), new ThrottleCommand.Hold(delayMs));
+    long endMs = queue.cluster().clock().wallMs() + delayMs;
+    long storedEndMs = Math.ceilDiv(endMs, STORED_HOLD_STEP_MS) * STORED_HOLD_STEP_MS;
+    ServedQueue latest =
+        queue.hasAllPartitions()
+            ? storeHold(queue, heldUntilMs -> Math.max(heldUntilMs, storedEndMs))
+            : queue;
+    submitToAll(latest, latest.awaitReady().partitions(), new ThrottleCommand.Hold(delayMs));
+  }
+
+  /**
+   * Changes {@link Queue#heldUntilMs}, and returns a view with every partition that may have been
+   * opened with an earlier value.
+   */
+  private static ServedQueue storeHold(ServedQueue queue, LongUnaryOperator change) {
+    while (true) {
+      Queue before = queue.latest().queue();
+      Queue after = before.withHeldUntilMs(change.applyAsLong(before.heldUntilMs()));
+      if (Queues.compareAndSet(queue.cluster(), Optional.of(before), Optional.of(after))) {
+        return queue.latest();
+      }
+    }
   }
 
   /** Ends any hold, and blocks until that is committed. */
-  public static void endHold(ServedQueue queue) {
-    if (queue.cluster().featureLevel() >= FeatureLevel.V2_0) {
+  public static void endHold(ServedQueue served) {
+    if (served.cluster().featureLevel() >= FeatureLevel.V2_0) {
+      ServedQueue queue =
+          served.queue().heldUntilMs() == 0 ? served : storeHold(served, _ -> 0).awaitReady();
       var statuses = queue.batchedQuery(new QueueQuery.DescribeThrottle());
       List<QueuePartition> held =
           queue.partitions().stream()

@@ -43,7 +43,7 @@ class QueueReconcilerTest {
   void incrementalPassEqualsAFullOneDespiteLostAndDelayedCommands() throws IOException {
     apply(new MetadataCommand.InitializeCluster(Fixtures.identity(0, 3)));
     apply(new MetadataCommand.CreateTopic(TOPIC, "t", 3, CONFIG));
-    QueueReconciler incremental = new QueueReconciler(metadata::view, () -> true);
+    QueueReconciler incremental = new QueueReconciler(metadata::view, () -> true, () -> 0);
     List<DataCommand.OfQueue> delayed = new ArrayList<>();
 
     int steps = TestScale.of(400, 1000);
@@ -57,7 +57,8 @@ class QueueReconcilerTest {
       assertThat(commands)
           .as("seed %s", seed)
           .containsExactlyInAnyOrderElementsOf(
-              new QueueReconciler(metadata::view, () -> true).diff(1, 1, FeatureLevel.V1_0, table));
+              new QueueReconciler(metadata::view, () -> true, () -> 0)
+                  .diff(1, 1, FeatureLevel.V1_0, table));
       commands.forEach(command -> delayed.add((DataCommand.OfQueue) command));
       while (!delayed.isEmpty() && random.nextInt(4) > 0) {
         DataCommand.OfQueue command = delayed.remove(random.nextInt(delayed.size()));

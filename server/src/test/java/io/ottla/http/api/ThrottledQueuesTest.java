@@ -75,6 +75,36 @@ class ThrottledQueuesTest {
   }
 
   @Test
+  void holdCoversPartitionsAndTopicsThatAreAddedWhileItLasts() {
+    create("'lease_ms':60000");
+    take("'hold_ms':3600000");
+
+    queue.send("PATCH", "/topic/$", "{'partitions':4}").ok(200);
+    queue.publish("{'partition':3,'value':3}");
+    queue.awaitFields("ready=4");
+    assertThat(take("").get("events")).isEmpty();
+
+    queue.send("POST", "/topic", "{'name':'$-next'}").ok(201);
+    queue.send("PATCH", "/queue/$", "{'topics':['$-next'],'force':true}").ok(200);
+    queue.send("POST", "/events?topic=$-next", "[{'value':4}]").ok(201);
+    queue.awaitFields("throttled_by=hold ready=1");
+    assertThat(take("").get("events")).isEmpty();
+  }
+
+  @Test
+  void holdThatWasEndedCoversNoAddedPartition() {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    take("'hold_ms':3600000");
+    queue.send("PATCH", "/queue/$", "{'paused':false}").ok(200);
+
+    queue.send("PATCH", "/topic/$", "{'partitions':4}").ok(200);
+    queue.publish("{'partition':3,'value':3}");
+
+    queue.awaitFields("ready=1");
+    assertThat(take("").get("events")).hasSize(1);
+  }
+
+  @Test
   void takePrefersTheHigherTopicWhosePriorityGoesWithIt() {
     queue.send("POST", "/topic", "{'name':'$-urgent'}").ok(201);
     queue

@@ -99,6 +99,25 @@ class MetadataFormatsTest {
     assertThat(metadata.view().queues()).containsExactlyElementsOf(first.queues());
   }
 
+  @Test
+  void heldQueueMatchesGoldenFile() throws IOException {
+    Queue held = queueNamed("q", 1).withHeldUntilMs(1_800_000_000_000L);
+    var create = new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.of(held));
+    MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
+    long index = 0;
+    for (MetadataCommand command :
+        List.of(new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)), create)) {
+      metadata.apply(TestEntries.of(++index, 1, 1_000, MetadataCodec.encode(command)));
+    }
+
+    metadata.restore(Optional.of(metadata.capture().state()));
+
+    assertThat(metadata.view().queues()).containsExactly(held);
+    Golden golden = Golden.named("held-queue-metadata");
+    golden.add("the entry", MetadataCodec.encode(create));
+    golden.verify();
+  }
+
   private static Queue queueNamed(String name, long id) {
     return new Queue(
         new UUID(0, id),
