@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.node.membership.Build;
 import io.ottla.driver.EventSource;
@@ -19,9 +20,12 @@ import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -335,6 +339,40 @@ class AnyNodeTest {
             assertThat(send("GET", "/problems?name=$", "").ok(200).findValuesAsString("summary"))
                 .anyMatch(
                     text -> text.contains("beyond their retention: it has 3 unfinished jobs")));
+  }
+
+  @Test
+  void webhookWhoseRequestsHangOnOneNodePassesItsTurnToAnother() throws IOException {
+    var hanging = new AtomicInteger();
+    var endpoint = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    endpoint.createContext(
+        "/",
+        exchange -> {
+          if (exchange.getRequestBody().read() == '0') {
+            hanging.incrementAndGet();
+          } else {
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+          }
+        });
+    endpoint.start();
+    try {
+      String webhook =
+          "{'name':'$','topics':['$'],'url':'http://127.0.0.1:%d','rate_limit':{'jobs':1000,'per_ms':1000}}";
+      send("POST", "/webhook", webhook.formatted(endpoint.getAddress().getPort())).ok(201);
+      String backlog = String.join(",", Collections.nCopies(20, "{'partition':0,'value':0}"));
+      send("POST", "/events?topic=$", "[" + backlog + "]").ok(201);
+      await().until(() -> hanging.get() >= 10);
+
+      publish(1);
+
+      JsonNode attempts =
+          await().until(() -> get("/webhook/$/attempts").get("attempts"), log -> !log.isEmpty());
+      assertThat(attempts.findValuesAsString("status")).containsExactly("204");
+    } finally {
+      send("DELETE", "/webhook/$?force=true", null);
+      endpoint.stop(0);
+    }
   }
 
   @Test
