@@ -21,6 +21,13 @@ class ConfirmationIT {
     console.publish(topic, count, "{'key':'LAX','timestamp':1000,'value':{'region':'eu'}}");
   }
 
+  /** Creates a queue whose jobs will outgrow a plan, so that the server rejects a confirmation. */
+  private static void createGrowingQueue(String queue, String topic, int jobs) throws Exception {
+    console.allowFailedRequests();
+    createWithEvents(topic, jobs);
+    console.post("/queue", "{'name':'%s','topics':['%s']}".formatted(queue, topic), 201);
+  }
+
   private static JsonNode describe(String path) throws Exception {
     return console.api().get(path).expect(200);
   }
@@ -82,9 +89,7 @@ class ConfirmationIT {
 
   @Test
   void confirmationOfSevenJobsDoesNotCancelTwenty() throws Exception {
-    console.allowFailedRequests();
-    createWithEvents("piling", 7);
-    console.post("/queue", "{'name':'pile','topics':['piling']}", 201);
+    createGrowingQueue("pile", "piling", 7);
     console.open("queue/c1/pile/ready");
     console.click("Cancel all");
     assertThat(console.plan()).containsText("7 ");
@@ -117,9 +122,7 @@ class ConfirmationIT {
 
   @Test
   void jobsOfAQueueThatKeepsGrowingCanBeCancelledWithTheKeyboard() throws Exception {
-    console.allowFailedRequests();
-    createWithEvents("flood", 7);
-    console.post("/queue", "{'name':'flooded','topics':['flood']}", 201);
+    createGrowingQueue("flooded", "flood", 7);
     console.open("queue/c1/flooded/ready");
     console.button("Cancel all").press("Enter");
     assertThat(console.plan()).containsText("7 jobs");
@@ -162,9 +165,7 @@ class ConfirmationIT {
 
   @Test
   void filterOfAGrowingQueueCanBeSavedWithoutABound() throws Exception {
-    console.allowFailedRequests();
-    createWithEvents("regions", 8);
-    console.post("/queue", "{'name':'regional','topics':['regions']}", 201);
+    createGrowingQueue("regional", "regions", 8);
     console.open("queue/c1/regional");
     console.click("Edit");
     console.field("Filter").fill("value.region == 'EU'");
@@ -184,9 +185,7 @@ class ConfirmationIT {
 
   @Test
   void keyWhoseJobsKeepGrowingCanBeErased() throws Exception {
-    console.allowFailedRequests();
-    createWithEvents("busy-key", 3);
-    console.post("/queue", "{'name':'busy-key','topics':['busy-key']}", 201);
+    createGrowingQueue("busy-key", "busy-key", 3);
     console.open("topic/c1/busy-key/erasures");
     console.click("Erase a key");
     console.field("Key to erase").fill("LAX");
@@ -200,9 +199,7 @@ class ConfirmationIT {
 
   @Test
   void eventsWhoseJobsKeepGrowingCanBeDeleted() throws Exception {
-    console.allowFailedRequests();
-    createWithEvents("busy-topic", 3);
-    console.post("/queue", "{'name':'busy-topic','topics':['busy-topic']}", 201);
+    createGrowingQueue("busy-topic", "busy-topic", 3);
     console.open("topic/c1/busy-topic/settings");
     console.click("Delete events");
 

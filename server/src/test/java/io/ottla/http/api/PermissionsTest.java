@@ -357,11 +357,11 @@ class PermissionsTest {
   @Test
   void grantThatCanMatchNothingIsRefused() throws Exception {
     for (String grant : List.of("produce:orders,", "consume:c1,/orders", "read:my orders*")) {
-      HttpResponse<String> refusal =
+      HttpResponse<String> rejection =
           send("a", "POST /token {\"name\":\"typo\",\"grants\":[\"" + grant + "\"]}");
 
-      assertThat(refusal.statusCode()).isEqualTo(400);
-      assertThat(refusal.body()).contains("\"field\":\"grants\"", "can match nothing");
+      assertThat(rejection.statusCode()).isEqualTo(400);
+      assertThat(rejection.body()).contains("\"field\":\"grants\"", "can match nothing");
     }
   }
 

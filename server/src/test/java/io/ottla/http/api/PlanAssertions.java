@@ -13,7 +13,7 @@ final class PlanAssertions {
   private PlanAssertions() {}
 
   /**
-   * Asserts that a request has a plan, which changes nothing, and which a refusal repeats. Then
+   * Asserts that a request has a plan, which changes nothing, and which a rejection repeats. Then
    * confirms it.
    *
    * @param operation the id in {@code openapi.yaml}
@@ -31,9 +31,10 @@ final class PlanAssertions {
     assertThat(summarize(plan)).as(operation).isEqualTo(expected);
     assertThat(parse(send.apply("confirm=other")).path("plan")).as(operation).isEqualTo(plan);
     if (plan.get("needs_force").asBoolean()) {
-      JsonNode refusal = parse(send.apply("dry_run=false"));
-      assertThat(refusal.path("code").asString("")).isIn("data_loss_not_allowed", "backup_in_use");
-      refusal.optional("plan").ifPresent(repeated -> assertThat(repeated).isEqualTo(plan));
+      JsonNode rejection = parse(send.apply("dry_run=false"));
+      assertThat(rejection.path("code").asString(""))
+          .isIn("data_loss_not_allowed", "backup_in_use");
+      rejection.optional("plan").ifPresent(repeated -> assertThat(repeated).isEqualTo(plan));
     }
     assertThat(state.get()).as(operation).isEqualTo(before);
 

@@ -42,17 +42,17 @@ class PlansTest {
     String confirmation = plan("DELETE", "/queue/$", "").get("confirmation").asString();
     publish(13);
 
-    JsonNode refusal =
+    JsonNode rejection =
         queue
             .send("DELETE", "/queue/$?force=true&confirm=" + confirmation, "")
             .problem(409, "data_loss_not_allowed");
 
-    assertThat(refusal.get("field").asString()).isEqualTo("confirm");
-    assertThat(refusal.at("/plan/consequences/0/message").asString())
+    assertThat(rejection.get("field").asString()).isEqualTo("confirm");
+    assertThat(rejection.at("/plan/consequences/0/message").asString())
         .isEqualTo("This would remove 20 unfinished jobs of " + queue.name() + ".");
     queue.settleNext("accept");
     queue
-        .send("DELETE", "/queue/$?confirm=" + refusal.at("/plan/confirmation").asString(), "")
+        .send("DELETE", "/queue/$?confirm=" + rejection.at("/plan/confirmation").asString(), "")
         .ok(204);
   }
 
