@@ -1,5 +1,6 @@
 package io.ottla.demo;
 
+import io.ottla.platform.text.Shell;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -167,11 +168,7 @@ public final class Main implements Callable<Integer> {
     }
     report.line(
         "The server's data and log were kept. To remove them: rm -r %s"
-            .formatted(shellQuote(server.directory().toString())));
-  }
-
-  private static String shellQuote(String word) {
-    return word.matches("[\\w/.-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+            .formatted(Shell.quote(server.directory().toString())));
   }
 
   private void printNextSteps(Report report) {

@@ -13,6 +13,7 @@ import io.ottla.client.admin.GroupDescription;
 import io.ottla.client.admin.GroupListing;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionProgress;
+import io.ottla.platform.text.Shell;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -142,7 +143,7 @@ public final class GroupCommands {
               progress.topic(),
               progress.partition(),
               offset,
-              quote(group.group()));
+              Shell.quote(group.group()));
     }
 
     private static Table memberTable(GroupDescription group) {

@@ -3,6 +3,7 @@ package io.ottla.cli.produce;
 import io.ottla.cli.consume.LineEnd;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.platform.json.Ascii;
+import io.ottla.platform.text.ByteOrderMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -19,7 +20,6 @@ final class InputSplitter {
   private static final int INITIAL_BUFFER_BYTES = 64 * 1024;
   private static final int MAX_LINE_BYTES = 16 * 1024 * 1024;
   private static final int MAGIC_BYTES = 10;
-  private static final byte[] BYTE_ORDER_MARK = HexFormat.of().parseHex("efbbbf");
 
   /** Decompression commands, keyed by a regex for the file format's magic bytes in hex. */
   private static final Map<String, String> DECOMPRESS_COMMANDS =
@@ -58,8 +58,10 @@ final class InputSplitter {
   byte @Nullable [] next() throws IOException {
     int searchFrom = position;
     while (true) {
-      if (bytesConsumed == 0 && delimiter.length > 0 && startsWithByteOrderMark()) {
-        position = BYTE_ORDER_MARK.length;
+      int markBytes =
+          bytesConsumed == 0 && delimiter.length > 0 ? ByteOrderMark.length(buffer, 0, limit) : 0;
+      if (markBytes > 0) {
+        position = markBytes;
         bytesConsumed = position;
         searchFrom = position;
       }
@@ -76,11 +78,6 @@ final class InputSplitter {
         return hasLastLine ? takeLine(limit, limit) : null;
       }
     }
-  }
-
-  private boolean startsWithByteOrderMark() {
-    int length = BYTE_ORDER_MARK.length;
-    return Arrays.equals(buffer, 0, Math.min(limit, length), BYTE_ORDER_MARK, 0, length);
   }
 
   private int indexOfDelimiter(int searchFrom) {

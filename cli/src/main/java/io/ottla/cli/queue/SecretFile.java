@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
 import io.ottla.client.wire.Utf8;
-import io.ottla.platform.disk.ByteOrderMark;
+import io.ottla.platform.text.ByteOrderMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

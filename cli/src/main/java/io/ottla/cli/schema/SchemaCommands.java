@@ -17,6 +17,7 @@ import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Schema;
 import io.ottla.client.admin.SchemaVersion;
 import io.ottla.client.admin.Schemas;
+import io.ottla.platform.text.Shell;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -185,7 +186,7 @@ public final class SchemaCommands {
                 "note: without \"additionalProperties\": false, later versions can add properties"
                     + " only at the level FORWARD: "
                     + commandLine(
-                        "schema compatibility " + quote(file.subject) + " --set FORWARD"));
+                        "schema compatibility " + Shell.quote(file.subject) + " --set FORWARD"));
       }
     }
 

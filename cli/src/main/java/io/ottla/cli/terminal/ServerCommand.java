@@ -5,7 +5,8 @@ import io.ottla.client.admin.Plan;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transport;
-import io.ottla.platform.disk.ByteOrderMark;
+import io.ottla.platform.text.ByteOrderMark;
+import io.ottla.platform.text.Shell;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.CharacterCodingException;
@@ -214,7 +215,7 @@ public abstract class ServerCommand extends ConsoleCommand {
    *     ottla}, as those that the server suggests do
    */
   protected final String commandLine(String arguments) {
-    return quote(System.getProperty("ottla.program", "ottla"))
+    return Shell.quote(System.getProperty("ottla.program", "ottla"))
         + option("--url", url)
         + option("--access-token-file", tokenFile)
         + option("--cacert", caCertificates)
@@ -225,12 +226,7 @@ public abstract class ServerCommand extends ConsoleCommand {
   }
 
   private static String option(String name, @Nullable Object value) {
-    return value == null ? "" : " " + name + "=" + quote(value.toString());
-  }
-
-  /** Quotes a word for a POSIX shell, unless that is unnecessary. */
-  protected static String quote(String word) {
-    return word.matches("[\\w./:,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    return value == null ? "" : " " + name + "=" + Shell.quote(value.toString());
   }
 
   /** Returns whether {@code --json} is set. */

@@ -17,6 +17,7 @@ import io.ottla.client.admin.Erasures;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Utf8;
+import io.ottla.platform.text.ByteOrderMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -46,7 +47,6 @@ final class ErasureCommands {
       })
   static final class TopicErase extends TopicSubcommand {
     private static final int MAX_FILE_BYTES = 16 * 1024 * 1024;
-    private static final String BYTE_ORDER_MARK = new String("\uFEFF".getBytes(UTF_8), ISO_8859_1);
 
     /** What the JVM puts in an argument for bytes that it cannot decode. */
     private static final String REPLACEMENT_CHARACTER = "\uFFFD";
@@ -128,11 +128,10 @@ final class ErasureCommands {
 
     /** Returns the lines that are not empty, as bytes. Stops after one more than the maximum. */
     private List<byte[]> readLines(Path path) {
-      String text = new String(read(path), ISO_8859_1);
+      byte[] bytes = read(path);
+      int from = ByteOrderMark.length(bytes, 0, bytes.length);
       Iterator<String> lines =
-          text.substring(text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length() : 0)
-              .lines()
-              .iterator();
+          new String(bytes, from, bytes.length - from, ISO_8859_1).lines().iterator();
       List<byte[]> keys = new ArrayList<>();
       for (int number = 1; lines.hasNext() && keys.size() <= Erasures.MAX_KEYS; number++) {
         String line = lines.next();

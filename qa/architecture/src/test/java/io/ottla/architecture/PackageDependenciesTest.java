@@ -53,12 +53,14 @@ class PackageDependenciesTest {
           allow("platform.quantity"),
           allow("platform.result"),
           allow("platform.stability"),
+          allow("platform.text"),
           allow("platform.yaml"),
-          allow("platform.disk", "platform.metrics"),
+          allow("platform.disk", "platform.metrics platform.text"),
           allow("platform.time", "platform.codec platform.disk"),
           allow(
               "security",
-              "platform.concurrent platform.disk platform.json platform.memory platform.result"),
+              "platform.concurrent platform.disk platform.json platform.memory platform.result",
+              "platform.text"),
           allow("storage.record", "platform.disk platform.gzip platform.memory"),
           allow("storage.segment", "platform.disk platform.memory storage.record"),
           allow(
@@ -96,7 +98,7 @@ class PackageDependenciesTest {
           allow(
               "http",
               "platform.concurrent platform.http platform.memory platform.metrics platform.result",
-              "platform.gzip platform.json platform.net platform.yaml",
+              "platform.gzip platform.json platform.net platform.text platform.yaml",
               "security storage.bucket storage.record replication.rpc state content cluster"
                   + " service"),
           allow(
@@ -113,12 +115,12 @@ class PackageDependenciesTest {
           allow(
               "cli",
               "client platform.disk platform.result security storage.bucket cluster.backup.restore",
-              "platform.json platform.quantity storage.record storage.segment",
+              "platform.json platform.quantity platform.text storage.record storage.segment",
               "cluster.serving.append content.schema http.codec http.file http.json"),
           allow("ratis"),
           allow("driver"),
           allow("testkit", "driver"),
-          allow("demo", "driver"),
+          allow("demo", "driver platform.text"),
           allow("benchmarks", "driver platform.disk platform.quantity security.tls"),
           allow("benchmarks.race", "benchmarks.load client driver testkit"),
           allow("torture", "driver testkit platform.disk security"));

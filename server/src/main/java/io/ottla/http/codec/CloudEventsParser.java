@@ -10,6 +10,7 @@ import io.ottla.platform.json.JsonScanner;
 import io.ottla.platform.json.Utf8;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.ByteOrderMark;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -49,7 +50,7 @@ public final class CloudEventsParser {
    */
   public CloudEventsParser(byte[] body, int lengthBytes, boolean assignsIds) {
     this.body = body;
-    this.fromBytes = Json.byteOrderMarkLength(body, lengthBytes);
+    this.fromBytes = ByteOrderMark.length(body, 0, lengthBytes);
     this.lengthBytes = lengthBytes;
     this.assignsIds = assignsIds;
   }

@@ -2,6 +2,7 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Json;
+import io.ottla.platform.text.ByteOrderMark;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ public interface LineParser {
    * too.
    */
   static int trimStart(byte[] bytes, int from, int to) {
-    return Json.skipWhitespace(bytes, from + Json.byteOrderMarkLength(bytes, from, to), to);
+    return Json.skipWhitespace(bytes, from + ByteOrderMark.length(bytes, from, to), to);
   }
 
   /** Returns the position after the last non-whitespace byte in {@code bytes[from, to)}. */

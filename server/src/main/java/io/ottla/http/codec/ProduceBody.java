@@ -1,12 +1,12 @@
 package io.ottla.http.codec;
 
 import io.ottla.cluster.serving.append.Event;
-import io.ottla.http.json.Json;
 import io.ottla.platform.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.ByteOrderMark;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ public final class ProduceBody {
 
   private ProduceBody(byte[] body, int lengthBytes, RequestParams params) {
     this.body = body;
-    this.fromBytes = Json.byteOrderMarkLength(body, lengthBytes);
+    this.fromBytes = ByteOrderMark.length(body, 0, lengthBytes);
     this.toBytes = lengthBytes;
     this.params = params;
   }

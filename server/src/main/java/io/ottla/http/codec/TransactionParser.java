@@ -3,6 +3,7 @@ package io.ottla.http.codec;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.ByteOrderMark;
 import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ public final class TransactionParser {
     if (eventObjects.isEmpty()) {
       return events;
     }
-    int from = Json.byteOrderMarkLength(body, lengthBytes);
+    int from = ByteOrderMark.length(body, 0, lengthBytes);
     try (JsonParser parser = Json.parser(body, from, lengthBytes)) {
       parser.nextToken();
       while (!EVENTS.equals(parser.nextName())) {

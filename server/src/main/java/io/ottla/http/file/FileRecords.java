@@ -2,10 +2,10 @@ package io.ottla.http.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.http.json.Json;
 import io.ottla.platform.json.Ascii;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.ByteOrderMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -143,7 +143,7 @@ public abstract sealed class FileRecords permits CsvRecords, JsonRecords {
       limit -= position;
       System.arraycopy(buffer, position, buffer, 0, limit);
       limit += in.readNBytes(buffer, limit, Math.max(0, 3 - limit));
-      position = Json.byteOrderMarkLength(buffer, limit);
+      position = ByteOrderMark.length(buffer, 0, limit);
       fill();
     }
 

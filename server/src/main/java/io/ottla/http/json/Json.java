@@ -24,7 +24,6 @@ public final class Json {
    */
   public static final int MAX_DEPTH = JsonScanner.MAX_DEPTH;
 
-  private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
   private static final int MAX_DOCUMENT_BYTES = 64 * 1024 * 1024;
 
   /**
@@ -103,16 +102,6 @@ public final class Json {
     return from == to || !startsNonNullValue(bytes[from]) || Ascii.isWhitespace(bytes[to - 1])
         ? ScanResult.NOT_JSON
         : JsonScanner.scan(bytes, from, to, maxDepth);
-  }
-
-  /** Returns the length of the document's UTF-8 byte order mark: 3, or 0 if it has none. */
-  public static int byteOrderMarkLength(byte[] bytes, int lengthBytes) {
-    return byteOrderMarkLength(bytes, 0, lengthBytes);
-  }
-
-  /** Returns the length of the byte order mark at the start of {@code bytes[from, to)}: 3 or 0. */
-  public static int byteOrderMarkLength(byte[] bytes, int from, int to) {
-    return Ascii.startsWith(bytes, from, to, BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length : 0;
   }
 
   /**

@@ -5,6 +5,7 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.ByteOrderMark;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -72,7 +73,7 @@ public final class JsonTree {
     if (lengthBytes > UNRESERVED_BODY_BYTES) {
       reserve(memory, (long) Character.BYTES * lengthBytes);
     }
-    int from = Json.byteOrderMarkLength(body, lengthBytes);
+    int from = ByteOrderMark.length(body, 0, lengthBytes);
     if (!Utf8.isValid(body, from, lengthBytes)) {
       throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body is not valid UTF-8.");
     }

@@ -1,5 +1,6 @@
 package io.ottla.platform.disk;
 
+import io.ottla.platform.text.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,19 +68,19 @@ public final class OwnerCheck {
       // A user without a name is known by its number, which sudo takes after a #.
       message +=
           " Run the command as that user: sudo -u "
-              + quote(owner.replaceFirst("^\\d+$", "#$0"))
+              + Shell.quote(owner.replaceFirst("^\\d+$", "#$0"))
               + " ottla "
-              + arguments.stream().map(OwnerCheck::quote).collect(Collectors.joining(" "));
+              + arguments.stream().map(Shell::quote).collect(Collectors.joining(" "));
     }
     if (!user.equals(ROOT) && path.startsWith(tree)) {
       message +=
           "\nIf the server runs as the present user, change the owner: sudo chown -R %s %s"
-              .formatted(user, quote(tree.toString()));
+              .formatted(user, Shell.quote(tree.toString()));
     } else if (user.equals(ROOT) && !path.startsWith(tree)) {
       // That user's server may not have started yet, and could not use a directory of root.
       message +=
           "\nIf only root will use the new directory, create it first: mkdir -p "
-              + quote(tree.toString());
+              + Shell.quote(tree.toString());
     }
     throw new IOException(message);
   }
@@ -89,9 +90,5 @@ public final class OwnerCheck {
     String name = System.getProperty("user.name");
     Path process = Path.of("/proc/self");
     return name.equals("?") && Files.exists(process) ? Files.getOwner(process).getName() : name;
-  }
-
-  private static String quote(String word) {
-    return word.matches("[\\w/.,:=@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 }

@@ -13,7 +13,10 @@ import java.nio.charset.StandardCharsets;
 public final class Utf8 {
   private Utf8() {}
 
-  /** Returns whether {@code bytes[from, to)} is valid UTF-8. */
+  /**
+   * Returns whether {@code bytes[from, to)} is valid UTF-8. This runs for every event, so it skips
+   * eight ASCII bytes at a time, where Guava's {@code isWellFormed} reads one.
+   */
   public static boolean isValid(byte[] bytes, int from, int to) {
     int i = from;
     while (i < to) {

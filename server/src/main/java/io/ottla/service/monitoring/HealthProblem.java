@@ -1,11 +1,11 @@
 package io.ottla.service.monitoring;
 
+import io.ottla.platform.text.Shell;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -35,8 +35,6 @@ public record HealthProblem(
           .thenComparing(problem -> problem.resource.cluster.orElse(""))
           .thenComparing(problem -> problem.resource.name)
           .thenComparing(HealthProblem::summary);
-
-  private static final Pattern PLAIN_WORD = Pattern.compile("[\\w./:@-]+");
 
   /** The kinds of resources that can have a problem. */
   public enum ResourceType {
@@ -120,10 +118,9 @@ public record HealthProblem(
     return withCommand(
         "%s --cluster %s %s%s"
             .formatted(
-                arguments, quote(resource.cluster.orElseThrow()), separator, quote(resource.name)));
-  }
-
-  private static String quote(String word) {
-    return PLAIN_WORD.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
+                arguments,
+                Shell.quote(resource.cluster.orElseThrow()),
+                separator,
+                Shell.quote(resource.name)));
   }
 }

@@ -5,6 +5,9 @@ import java.nio.ByteBuffer;
 /**
  * SipHash-2-4 with a 128-bit secret (Aumasson and Bernstein, 2012). A client that does not know the
  * secret cannot choose inputs that collide. Immutable.
+ *
+ * <p>Every indexed key and id is hashed, and Guava's {@code sipHash24} takes up to twice as long
+ * for such short inputs.
  */
 public record SipHash(long secret0, long secret1) {
   /** Hashes the remaining bytes of a buffer, without changing its position. */

@@ -5,6 +5,9 @@ import java.nio.ByteBuffer;
 /**
  * Encodes and decodes zigzag varints, like the Protocol Buffers types sint32 and sint64. Values of
  * small magnitude take few bytes, regardless of sign.
+ *
+ * <p>Kafka's {@code ByteUtils} is no substitute: it is not public API, and it writes only to
+ * buffers and streams, whereas batches are built in arrays.
  */
 public final class Varint {
   private Varint() {}

@@ -10,6 +10,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.ByteOrderMark;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.state.schema.SchemaDefinition;
 import java.util.LinkedHashMap;
@@ -114,7 +115,7 @@ public final class SchemaFields {
               + " sensitive (an array of strings)");
     }
     // Some editors begin a file with a byte order mark, which clients cannot parse in a string.
-    String withoutMark = text.startsWith("\ufeff") ? text.substring(1) : text;
+    String withoutMark = ByteOrderMark.strip(text);
     return new SchemaDefinition(
         type.name(), withoutMark, List.copyOf(references.values()), metadata);
   }
@@ -163,7 +164,7 @@ public final class SchemaFields {
     if (!fields.has(name)) {
       return Optional.empty();
     }
-    int from = Json.byteOrderMarkLength(request.body(), request.bodyLengthBytes());
+    int from = ByteOrderMark.length(request.body(), 0, request.bodyLengthBytes());
     try (JsonParser parser = Json.parser(request.body(), from, request.bodyLengthBytes())) {
       parser.nextToken();
       while (!parser.nextName().equals(name)) {

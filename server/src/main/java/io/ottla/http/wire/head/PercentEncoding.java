@@ -9,7 +9,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes percent-encoded URI components (RFC 3986) and form-encoded query strings. */
+/**
+ * Decodes percent-encoded URI components (RFC 3986) and form-encoded query strings. Jetty's {@code
+ * UrlEncoded} is no substitute: it always reads a plus sign as a space, and cannot decode a body in
+ * place.
+ */
 public final class PercentEncoding {
   private PercentEncoding() {}
 

@@ -9,6 +9,7 @@ import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.Shell;
 import io.ottla.state.schema.Compatibility;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -179,13 +180,9 @@ final class Candidate {
     String wayOut =
         "if your consumers can handle this change, allow it with another level, such as: ottla"
             + " schema compatibility "
-            + quoteForShell(version.subject())
+            + Shell.quote(version.subject())
             + " --set NONE. Otherwise, use a new topic";
     return Stream.concat(reasons.stream().limit(MAX_REPORTED_REASONS), Stream.of(wayOut)).toList();
-  }
-
-  private static String quoteForShell(String word) {
-    return word.matches("[\\w./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   private static String hash(List<String> parts) {

@@ -19,6 +19,7 @@ import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.platform.json.Ascii;
 import io.ottla.platform.json.JsonScanner;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.text.ByteOrderMark;
 import io.ottla.service.webhook.incoming.SignatureVerifier;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
@@ -242,7 +243,7 @@ final class ProviderRequest {
     byte[] bytes = value.array();
     int to = value.arrayOffset() + value.limit();
     int from = value.arrayOffset() + value.position();
-    from = Json.skipWhitespace(bytes, from + Json.byteOrderMarkLength(bytes, from, to), to);
+    from = Json.skipWhitespace(bytes, from + ByteOrderMark.length(bytes, from, to), to);
     return from == to || JsonScanner.scan(bytes, from, to) == JsonScanner.ScanResult.NOT_JSON
         ? null
         : KeyPointer.parse(source, source).extractKey(bytes, from, to, /* keyOptional= */ true);
