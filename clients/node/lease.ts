@@ -32,20 +32,25 @@ export class Lease {
   readonly lost = this.#loss.signal;
   #durationMs: number;
   #timeLimitMs: number | undefined;
-  #renewedAtMs = performance.now();
+  #renewedAtMs: number;
   #timedOut = false;
   #accepted = false;
   /** The request of `acceptWith`, while it is in progress. */
   #transaction: Promise<unknown> | undefined;
 
-  /** @param label identifies the event in log messages */
+  /**
+   * @param startMs the value of `performance.now()` from which the duration counts
+   * @param label identifies the event in log messages
+   */
   constructor(
     queue: QueueClient,
     readonly token: string,
+    startMs: number,
     durationMs: number,
     readonly label: string,
   ) {
     this.#queue = queue;
+    this.#renewedAtMs = startMs;
     this.#durationMs = durationMs;
   }
 
@@ -56,6 +61,25 @@ export class Lease {
 
   get timedOut(): boolean {
     return this.#timedOut;
+  }
+
+  /** Before a handler starts, this is true only if other code has kept the event loop busy. */
+  get isRenewalDue(): boolean {
+    return performance.now() - this.#renewedAtMs >= this.#durationMs / 3;
+  }
+
+  /** Renews the lease before its handler starts. Resolves to whether it is certain to hold its event. */
+  async confirm(): Promise<boolean> {
+    for (;;) {
+      const previousMs = this.#renewedAtMs;
+      if (await this.#renew()) break;
+      if (!this.#hasExpired()) return true;
+      // Otherwise the renewal has succeeded, but its response has waited for the event loop too.
+      if (this.#renewedAtMs === previousMs) return false;
+    }
+    this.#queue.transport.warn(`Lease lost before the handler could start, because the event loop was blocked: ${this.label}`);
+    this.#loss.abort();
+    return false;
   }
 
   /** Renews the lease until `work` has ended, or stops waiting for it at the time limit. */

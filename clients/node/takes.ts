@@ -4,7 +4,13 @@ import type { StopConditions } from './stop-conditions.js';
 import { type Send, sleep } from './transport.js';
 
 export type LeasedEvent<T> = StoredEvent<T> & { delivery: number; lease: string };
-export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[]; idle?: boolean; take_ahead?: boolean };
+export type TakeResponse<T> = AckResponse & {
+  events: LeasedEvent<T>[];
+  idle?: boolean;
+  take_ahead?: boolean;
+  /** The earliest value of `performance.now()` at which the response can have arrived. A blocked event loop reads it later. */
+  arrivedAtMs: number;
+};
 
 /** A loop's part in a request: the leases to accept, and the number of events that it asks for. */
 type Member = { finished: Lease[]; wanted: number };
@@ -125,13 +131,21 @@ export class TakeCombiner<T> {
       const body = attempts++ === 0 ? { ...fields, first_attempt: true } : fields;
       return send<TakeResponse<T>>({ ...this.#queue.request('take', body), waitMs, outlivesSignal: true });
     };
+    const [sentAtMs, idleBeforeMs] = [performance.now(), idleTimeMs()];
     this.#runningPolls++;
     const response = await shutdown.unlessStopped(transport.retry(attempt, shutdown)).finally(() => this.#runningPolls--);
     if (!response) return undefined;
+    // The event loop is never idle while a response waits.
+    response.arrivedAtMs = sentAtMs + idleTimeMs() - idleBeforeMs;
     markLost(finished, response.lost);
     for (const event of response.events.slice(0, Math.max(1, members.length))) this.#addRunning(partitionOf(event), 1);
     return response;
   }
+}
+
+/** Returns how long the event loop has waited for events in total, or 0 in a runtime that does not measure it. */
+function idleTimeMs(): number {
+  return (performance as { nodeTiming?: { idleTime: number } }).nodeTiming?.idleTime ?? 0;
 }
 
 export function partitionOf(event: StoredEvent): string {

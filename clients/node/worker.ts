@@ -110,11 +110,11 @@ class WorkerLoop<T> {
   }
 
   /** Resolves to whether the loop may start the events that it has taken ahead. */
-  async #process(event: LeasedEvent<T>, response: AckResponse): Promise<boolean> {
+  async #process(event: LeasedEvent<T>, response: TakeResponse<T>): Promise<boolean> {
     extractId(event);
     const { topic, partition, offset, delivery } = event;
     const label = `queue=${this.#queue.name} topic=${topic} partition=${partition} offset=${offset} delivery=${delivery}`;
-    const lease = new Lease(this.#queue, event.lease, response.lease_ms, label);
+    const lease = new Lease(this.#queue, event.lease, response.arrivedAtMs, response.lease_ms, label);
     const job = Object.assign(event, { leaseLost: lease.lost, acceptWith: lease.acceptWith.bind(lease) });
     const outcome = await this.#run(job, lease, response.time_limit_ms);
     if (lease.accepted) return true;
@@ -124,6 +124,7 @@ class WorkerLoop<T> {
   }
 
   async #run(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<Outcome> {
+    if (lease.isRenewalDue && !(await lease.confirm())) return { type: 'postpone' };
     if (this.#queue.shutdown.isStopped) return { type: 'postpone' };
     let outcome: Outcome = { type: 'accept' };
     try {

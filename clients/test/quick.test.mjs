@@ -414,6 +414,56 @@ describe('the limit on producers', () => {
   });
 });
 
+describe('a worker whose event loop was blocked', () => {
+  /** Leases a job to each of two loops at once. The handler that starts first takes `blockedMs` without yielding. */
+  async function workOnTwoJobs(t, blockedMs, renew) {
+    const [bothTakes, steps] = [deferred(), []];
+    const lease = { lost: [], lease_ms: 30_000 };
+    let takes = 0;
+    const { ottla, warnings } = await startStub(t, async ({ path, body }) => {
+      const isOfWaitingJob = (tokens) => tokens !== undefined && ![tokens].flat().includes(blockingLease);
+      if (isOfWaitingJob(body.postpone)) steps.push('postpone');
+      if (isOfWaitingJob(body.renew)) return steps.push('renew') && renew(body.renew, lease);
+      if (!path.endsWith('/take')) return json(lease);
+      const offset = takes++;
+      if (takes === 2) bothTakes.resolve();
+      await bothTakes;
+      return json({ ...lease, events: [{ topic: 't', partition: 0, offset, delivery: 1, lease: `l${offset}` }] });
+    });
+    const now = performance.now.bind(performance);
+    let blockingLease;
+    t.mock.method(performance, 'now', () => now() + (blockingLease ? blockedMs : 0));
+
+    await ottla.work('q', (job) => void (steps.push('start'), (blockingLease ??= job.lease)), { concurrency: 2, maxJobs: 2 });
+    return { steps, warnings };
+  }
+
+  it('does not start a job that another worker has taken meanwhile', async (t) => {
+    const { steps, warnings } = await workOnTwoJobs(t, 31_000, (token, lease) => json({ ...lease, lost: [token] }));
+
+    assert.deepEqual(steps, ['start', 'renew', 'postpone']);
+    assert.match(warnings.join(), /Lease lost before the handler could start/);
+  });
+
+  it('gives a job back if it cannot renew its expired lease', async (t) => {
+    const { steps } = await workOnTwoJobs(t, 31_000, () => gatewayError(502));
+
+    assert.deepEqual(steps, ['start', 'renew', 'renew', 'postpone']);
+  });
+
+  it('renews an aged lease before it starts the job', async (t) => {
+    const { steps } = await workOnTwoJobs(t, 25_000, (_, lease) => json(lease));
+
+    assert.deepEqual(steps, ['start', 'renew', 'start']);
+  });
+
+  it('starts a fresh job without a renewal', async (t) => {
+    const { steps } = await workOnTwoJobs(t, 0, (_, lease) => json(lease));
+
+    assert.deepEqual(steps, ['start', 'start']);
+  });
+});
+
 describe('values', () => {
   it('that JSON would change are rejected before anything is sent', async (t) => {
     const { ottla, requests } = await startStub(t, () => problem(400, 'sent', false));
