@@ -76,6 +76,32 @@ class FiltersTest {
         .isEqualTo(1);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"&partition=0", "&partition=all", "&client_id=page"})
+  void streamReportsEachFilterErrorOnce(String source) throws IOException {
+    publish(0, "b1", "a2");
+    String path = events + source + "&filter=" + urlEncode("key == 'a' || int(key) == 1");
+
+    try (EventSource stream = EventSource.open(deployment.url(), path, "")) {
+      assertThat(stream.readEvent(HangTimeout.DURATION).orElseThrow().data())
+          .isEqualTo("{\"filter_errors\":1}");
+      assertThat(nextValue(stream)).isEqualTo("a2");
+      publish(0, "a3");
+      assertThat(nextValue(stream)).isEqualTo("a3");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"&partition=0", "&partition=all"})
+  void ndjsonStreamReportsFilterErrorsWithoutAMatch(String source) {
+    publish(0, "b1", "b2");
+    String path =
+        events + source + "&follow=true&until=latest&filter=" + urlEncode("int(key) == 1");
+
+    assertThat(api.getAs("application/x-ndjson", path).text().lines())
+        .containsOnlyOnce("{\"filter_errors\":2}");
+  }
+
   @Test
   void longScanReturnsEmptyPagesAndStillFindsItsMatches() {
     publish(0, "a1");

@@ -128,6 +128,12 @@ public final class GetExport {
         throw new ServiceException(
             ErrorCode.OFFSET_OUT_OF_RANGE, "events were deleted before they were read");
       }
+      if (chunk.filterErrors() > 0) {
+        throw new ServiceException(
+            ErrorCode.INVALID_FILTER,
+            "the filter failed on an event, for example because a field has the wrong type."
+                + " 'ottla consume' skips such events");
+      }
       for (PartitionRecords records : chunk.records()) {
         for (RecordRun run : records.runs()) {
           EventLines lines = EventLines.of(run, records, /* asText= */ false);

@@ -36,6 +36,11 @@ final class NdjsonFormat implements StreamFormat {
       ReadLines.writeSkipped(line, chunk.skipped());
       out.write(line.array(), 0, line.lengthBytes());
     }
+    if (chunk.filterErrors() > 0) {
+      JsonBuffer line = new JsonBuffer(64);
+      line.raw("{\"filter_errors\":").number(chunk.filterErrors()).raw("}\n");
+      out.write(line.array(), 0, line.lengthBytes());
+    }
     byte[] cursor = chunk.ids().start();
     for (int i = 0; i < chunk.records().size(); i++) {
       PartitionRecords records = chunk.records().get(i);

@@ -44,6 +44,10 @@ final class SseFormat implements StreamFormat {
       ReadJson.writeSkipped(buffer, chunk.skipped());
       buffer.raw("}\n\n");
     }
+    if (chunk.filterErrors() > 0) {
+      buffer.raw("event: filter_errors\ndata: {\"filter_errors\":");
+      buffer.number(chunk.filterErrors()).raw("}\n\n");
+    }
     for (int i = 0; i < chunk.records().size(); i++) {
       writeRecords(chunk.records().get(i), i, chunk.ids(), buffer, out);
     }

@@ -157,14 +157,15 @@ final class ConsumerStream implements EventStream {
           throw e;
         }
         if (cancelled || !remaining.isPositive()) {
-          return new Chunk(List.of(), new FixedIds(encodeLastCursor()), List.of());
+          return Chunk.empty(new FixedIds(encodeLastCursor()));
         }
         poll.awaitOnce(RETRY_BACKOFF);
         continue;
       }
       lastCursor = Optional.of(delivery.delivered().cursor());
       PollResult result = delivery.result();
-      Chunk chunk = new Chunk(result.records(), result.ids(), result.skipped());
+      Chunk chunk =
+          new Chunk(result.records(), result.ids(), result.skipped(), result.scan().errors());
       hasDelivered |= delivery.hasFilteredEvents();
       if (!chunk.isEmpty()) {
         hasDelivered = true;

@@ -20,11 +20,18 @@ public interface EventStream extends AutoCloseable {
    * @param records empty if no event arrived before the timeout
    * @param ids the ids from which a client can resume, before and after each record
    * @param skipped offset ranges that were deleted before they were read
+   * @param filterErrors the number of events that are left out because the filter failed on them
    */
-  record Chunk(List<PartitionRecords> records, EventIds ids, List<Skipped> skipped) {
+  record Chunk(
+      List<PartitionRecords> records, EventIds ids, List<Skipped> skipped, long filterErrors) {
+    /** Returns a chunk that has only a position. */
+    public static Chunk empty(EventIds ids) {
+      return new Chunk(List.of(), ids, List.of(), 0);
+    }
+
     /** Returns whether the chunk has neither records nor notices. */
     public boolean isEmpty() {
-      return records.isEmpty() && skipped.isEmpty();
+      return records.isEmpty() && skipped.isEmpty() && filterErrors == 0;
     }
   }
 

@@ -32,7 +32,7 @@ final class PartitionStream implements EventStream {
    */
   private boolean shouldLinger;
 
-  private Chunk emptyChunk = new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
+  private Chunk emptyChunk = Chunk.empty(new FixedIds(new byte[0]));
 
   /** A position in a deleted topic that is yet to be reported as skipped. */
   private OptionalLong lostOffset = OptionalLong.empty();
@@ -115,16 +115,16 @@ final class PartitionStream implements EventStream {
     long previousOffset = tailer.seek(offset);
     var skipped = new PollResult.Skipped(partition, lostOffset.orElse(previousOffset), offset);
     lostOffset = OptionalLong.empty();
-    emptyChunk = new Chunk(List.of(), new FixedIds(tailer.cursorAt(offset).encode()), List.of());
-    return new Chunk(List.of(), emptyChunk.ids(), List.of(skipped));
+    emptyChunk = Chunk.empty(new FixedIds(tailer.cursorAt(offset).encode()));
+    return new Chunk(List.of(), emptyChunk.ids(), List.of(skipped), 0);
   }
 
   private Chunk toChunk(FetchResult result) {
     long startOffset = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
     EventIds ids = new CursorIds(result.cursor().at(startOffset));
-    emptyChunk = new Chunk(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
+    emptyChunk = Chunk.empty(new FixedIds(ids.after(0, result.nextOffset())));
     if (result.runs().isEmpty()) {
-      return emptyChunk;
+      return new Chunk(List.of(), emptyChunk.ids(), List.of(), result.scan().errors());
     }
     shouldLinger = result.nextOffset() >= result.offsets().lastStableOffset();
     lastChunkNanos = System.nanoTime();
@@ -132,7 +132,8 @@ final class PartitionStream implements EventStream {
     return new Chunk(
         List.of(new PartitionRecords(result.topic(), result.partition(), result.runs())),
         ids,
-        List.of());
+        List.of(),
+        result.scan().errors());
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.consumer.poll.TopicTailer;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalLong;
 
 /** A stream of the events of all partitions of a topic, without a consumer. */
@@ -50,14 +49,14 @@ final class TopicStream implements EventStream {
         throw e;
       }
       tailer.backOff();
-      return new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
+      return Chunk.empty(new FixedIds(new byte[0]));
     }
     shouldLinger = !events.records().isEmpty() && !events.isFull();
     if (!events.records().isEmpty()) {
       lastChunkNanos = System.nanoTime();
       linger.recordChunk(lastChunkNanos);
     }
-    return new Chunk(events.records(), events.ids(), events.skipped());
+    return new Chunk(events.records(), events.ids(), events.skipped(), events.scan().errors());
   }
 
   @Override

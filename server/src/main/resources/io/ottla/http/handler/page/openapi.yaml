@@ -2089,8 +2089,8 @@ paths:
               schema:
                 type: string
                 description: |
-                  The data of each message is an `Event`, and its `id` is the position to resume from. Messages of type `skipped`
-                  and `problem` carry the same data as the corresponding fields of a `Line`.
+                  The data of each message is an `Event`, and its `id` is the position to resume from. Messages of type `skipped`,
+                  `filter_errors` and `problem` carry the same data as the corresponding fields of a `Line`.
               x-line-schema: {$ref: '#/components/schemas/Event'}
               example: |
                 retry: 1000
@@ -4726,7 +4726,8 @@ paths:
       description: |
         Streams the existing events of all partitions as one file, in order within each partition.
 
-        A response that is cut short is aborted, and its last record is malformed. That also happens if events are deleted before they are read.
+        A response that is cut short is aborted, and its last record is malformed. That also happens if events are deleted
+        before they are read, or if the filter fails on an event of the range.
 
         In CSV, the apostrophe is also added after a semicolon, a tab or a line break within a cell, where some spreadsheets begin another.
       parameters:
@@ -8434,6 +8435,7 @@ components:
           properties:
             cursor: {description: 'With `cursors=true`: the position after the preceding lines', type: string}
             skipped: {$ref: '#/components/schemas/Skipped'}
+            filter_errors: {$ref: '#/components/schemas/FilterErrors'}
             error: {description: The error that terminated the stream, $ref: '#/components/schemas/Problem'}
 
     Skipped:

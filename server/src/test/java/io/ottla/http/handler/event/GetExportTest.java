@@ -27,6 +27,7 @@ class GetExportTest {
   /** A range that is complete after one chunk. */
   private static final class OneChunk implements EventStream {
     private final Supplier<List<Skipped>> gaps;
+    private long filterErrors;
     private boolean isComplete;
 
     OneChunk(Supplier<List<Skipped>> gaps) {
@@ -36,7 +37,7 @@ class GetExportTest {
     @Override
     public Chunk next(Duration maxWait) {
       isComplete = true;
-      return new Chunk(List.of(), null, gaps.get());
+      return new Chunk(List.of(), null, gaps.get(), filterErrors);
     }
 
     @Override
@@ -88,6 +89,17 @@ class GetExportTest {
             "\"key\n"
                 + NOT_UTF_8
                 + "The export is incomplete: events were deleted before they were read\n");
+    assertThat(body.isComplete()).isFalse();
+  }
+
+  @Test
+  void aFilterErrorAbortsTheExport() throws Exception {
+    var events = new OneChunk(List::of);
+    events.filterErrors = 1;
+    var body = new GetExport.Body(events, CSV);
+
+    assertThat(StreamBodyCapture.capture(body))
+        .contains("incomplete: the filter failed on an event");
     assertThat(body.isComplete()).isFalse();
   }
 

@@ -10,7 +10,6 @@ import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.consumer.stream.StreamReader;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
@@ -55,7 +54,7 @@ class StreamedEventsTest {
       if (emptyPolls-- <= 0) {
         throw new ServiceException(ErrorCode.TOPIC_NOT_FOUND, "gone");
       }
-      return new Chunk(List.of(), ids, List.of());
+      return Chunk.empty(ids);
     }
 
     @Override
