@@ -360,7 +360,8 @@ class AnyNodeTest {
       String webhook =
           "{'name':'$','topics':['$'],'url':'http://127.0.0.1:%d','rate_limit':{'jobs':1000,'per_ms':1000}}";
       send("POST", "/webhook", webhook.formatted(endpoint.getAddress().getPort())).ok(201);
-      String backlog = String.join(",", Collections.nCopies(20, "{'partition':0,'value':0}"));
+      // Partition 0 has had the turn from the start, so its first delivery would end that.
+      String backlog = String.join(",", Collections.nCopies(20, "{'partition':2,'value':0}"));
       send("POST", "/events?topic=$", "[" + backlog + "]").ok(201);
       await().until(() -> hanging.get() >= 10);
 
