@@ -4581,7 +4581,7 @@ paths:
         - name: key
           in: query
           description: A JSON pointer to the key within each value, such as `/user/id`
-          schema: {type: string}
+          schema: {type: string, pattern: '^(/.*)?$', examples: [/user]}
         - name: key_missing
           in: query
           description: 'Whether a value without that key is an `error`, or gets the key `null`. Default: `error`.'
@@ -4593,7 +4593,7 @@ paths:
         - name: timestamp
           in: query
           description: A JSON pointer to the timestamp, which is a time with a zone, a date, or 12 to 14 digits of milliseconds
-          schema: {type: string}
+          schema: {type: string, pattern: '^(/.*)?$', examples: [/time]}
         - name: separator
           in: query
           description: 'For CSV: one character, or `tab`. Default: a comma.'
