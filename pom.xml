@@ -488,6 +488,7 @@
             <version>2.9.3</version>
             <configuration>
               <projectType>application</projectType>
+              <excludeArtifactId>ottla-testkit,ottla-tools</excludeArtifactId>
               <includeProvidedScope>false</includeProvidedScope>
               <outputFormat>json</outputFormat>
               <outputReactorProjects>false</outputReactorProjects>
