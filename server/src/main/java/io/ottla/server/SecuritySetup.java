@@ -47,11 +47,13 @@ final class SecuritySetup implements AutoCloseable {
 
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final AuditLog auditLog = new AuditLog();
+  private final Path dataDirectory;
   private HttpServer.Security security;
   private Optional<TokenRegistry> tokenRegistry = Optional.empty();
   private Optional<PeerTls> peerTls = Optional.empty();
 
-  private SecuritySetup(String host) {
+  private SecuritySetup(String host, Path dataDirectory) {
+    this.dataDirectory = dataDirectory;
     this.security = HttpServer.Security.none(host);
   }
 
@@ -61,7 +63,9 @@ final class SecuritySetup implements AutoCloseable {
    * @throws IOException if a file is missing or invalid; the message gives the file and the reason
    */
   static SecuritySetup open(Configuration configuration) throws IOException {
-    SecuritySetup setup = new SecuritySetup(configuration.get(Settings.HOST));
+    SecuritySetup setup =
+        new SecuritySetup(
+            configuration.get(Settings.HOST), configuration.get(Settings.DATA_DIR).getFirst());
     try {
       setup.load(configuration);
       return setup;
@@ -209,7 +213,7 @@ final class SecuritySetup implements AutoCloseable {
    */
   void startReloading() throws IOException {
     if (tokenRegistry.isPresent()) {
-      tokenRegistry.get().startReloading();
+      tokenRegistry.get().startReloading(dataDirectory);
     }
     peerTls.ifPresent(tls -> resources.add(tls.startReloading()));
   }

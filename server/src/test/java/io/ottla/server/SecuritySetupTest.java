@@ -18,14 +18,18 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.ottla.driver.Api;
 import io.ottla.kafka.sasl.SaslSession;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.TestConfigurations;
 import java.io.IOException;
@@ -35,6 +39,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +55,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the settings for identity providers and client certificates. */
+/** Tests the settings for tokens, identity providers and client certificates. */
 class SecuritySetupTest {
   private static final String ISSUER = "https://id.example.org";
 
@@ -110,6 +116,42 @@ class SecuritySetupTest {
       await().until(() -> status(server, renewed) == 429);
       assertThat(status(server, jwt("bob", expiresAt))).isEqualTo(200);
       admin.close(Duration.ZERO);
+    }
+  }
+
+  @Test
+  void oldTokenFileInAReadOnlyDirectoryRevivesNoTokenAfterARestart() throws Exception {
+    Path file = directory.resolve("tokens.json");
+    var tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
+    String kept = tokens.create("kept", Permissions.ALL, Optional.empty()).secret().reveal();
+    String leaked = tokens.create("leaked", Permissions.ALL, Optional.empty()).secret().reveal();
+    String old = Files.readString(file);
+    tokens.revoke("leaked");
+    // Unlike permissions, this obstacle keeps root from writing tokens.json.accepted too.
+    Path obstacle = Files.createDirectories(directory.resolve("tokens.json.accepted.tmp/full"));
+    assertThat(validAfterStart(kept, leaked)).containsExactly(kept);
+
+    Files.writeString(file, old);
+
+    assertThat(validAfterStart(kept, leaked)).containsExactly(kept);
+    Files.delete(obstacle);
+    assertThat(validAfterStart(kept, leaked)).containsExactly(kept);
+    Files.delete(directory.resolve("tokens.json.accepted"));
+    assertThat(validAfterStart(kept, leaked)).containsExactly(kept, leaked);
+  }
+
+  private List<String> validAfterStart(String... secrets) throws Exception {
+    try (var setup =
+        SecuritySetup.open(configure("--data-dir=$/data --token-file=$/tokens.json"))) {
+      setup.startReloading();
+      AuthenticatorChain chain = setup.security().authenticators();
+      List<String> valid = new ArrayList<>();
+      for (String secret : secrets) {
+        if (authenticateWithSasl(chain, secret) == Errors.NONE) {
+          valid.add(secret);
+        }
+      }
+      return valid;
     }
   }
 

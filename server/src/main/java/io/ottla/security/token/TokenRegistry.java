@@ -8,6 +8,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
@@ -136,9 +137,11 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   /**
    * Accepts the file, and starts monitoring it for changes. Call it once, before any other method.
    *
+   * @param dataDirectory keeps the accepted version if the file's directory is read-only
    * @throws IOException if the file is missing or corrupt
    */
-  public void startReloading() throws IOException {
+  public void startReloading(Path dataDirectory) throws IOException {
+    file.fallBackTo(dataDirectory);
     reloadIfChanged();
     long intervalMillis = POLL_INTERVAL.toMillis();
     var _ =
@@ -213,7 +216,7 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
     report(reload);
   }
 
-  private void report(TokenFile.Reload reload) {
+  private void report(TokenFile.Reload reload) throws IOException {
     if (reload.isStale()) {
       LOG.error(
           "ignoring {}, because it was not made from the tokens that are in use, or was edited by"

@@ -16,7 +16,7 @@ public final class TestTokenRegistries {
   public static TokenRegistry start(TokenFile file, InstantSource clock, AuditLog auditLog)
       throws IOException {
     TokenRegistry registry = TokenRegistry.open(file, clock, auditLog);
-    registry.startReloading();
+    registry.startReloading(file.path().resolveSibling("data"));
     return registry;
   }
 }
