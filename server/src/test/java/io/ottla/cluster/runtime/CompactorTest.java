@@ -64,6 +64,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -228,6 +229,44 @@ class CompactorTest {
     }
   }
 
+  @Test
+  void deletedValueLeavesAQuietTopicWithinAWeekByDefault() throws IOException {
+    try (var deployment = TestDeployment.open(config)) {
+      deployment.createCluster("c1", 1);
+      new Topics(deployment.deployment())
+          .create(
+              new TopicRequest(
+                  Optional.empty(),
+                  "t",
+                  OptionalInt.of(1),
+                  topic -> topic.withCleanupPolicy(CleanupPolicy.COMPACT)));
+      Topic topic = topic(cluster(deployment));
+      var leader =
+          TestDeployment.awaitLeaderReplica(
+              cluster(deployment).dataGroup(topic.groupOfPartition().getFirst()));
+      PartitionReplica replica = leader.partition(topic.id(), 0).orElseThrow();
+      for (int i = 0; i < 10; i++) {
+        publish(deployment, "key-" + i, "value");
+      }
+      clockOffsetMs.addAndGet(Duration.ofDays(7).toMillis());
+      TestDeployment.repeatUntil(
+          compactor(deployment)::sweep,
+          () -> leader.compactionHistory(replica.id()).cleanOffset() == 10);
+
+      publish(deployment, "key-0", null);
+      clockOffsetMs.addAndGet(Duration.ofDays(7).toMillis());
+
+      TestDeployment.repeatUntil(
+          compactor(deployment)::sweep,
+          () -> leader.compactionHistory(replica.id()).cleanOffset() == 11);
+      var fetcher =
+          new FetchEvents(
+              new ReadResolver(deployment.deployment(), Map.of()),
+              new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
+      assertThat(fetchOffsets(fetcher, 0, 1_000)).startsWith(1L);
+    }
+  }
+
   /** A consumer that receives a stale value of a deleted key might never see its tombstone. */
   @Test
   void fetchDoesNotReturnCachedRecordsRemovedByCompaction() throws IOException {
@@ -371,26 +410,29 @@ class CompactorTest {
       int number = counter++;
       String key = "key-" + number * 7 % 12;
       String text = number % 5 == 0 ? null : "value-" + number + "-" + "x".repeat(40);
-      var event =
-          new Event(
-              null, bytes(key), text == null ? null : bytes(text), List.of(), Event.NO_TIMESTAMP);
-      var result =
-          value(
-              new ProduceEvents(deployment.deployment(), InstantSource.system())
-                  .produce(
-                      new ProduceRequest(
-                          Optional.empty(),
-                          "t",
-                          List.of(event),
-                          HangTimeout.DURATION,
-                          Optional.empty())));
-      assertThat(result.events().getFirst())
-          .isInstanceOf(ProduceResult.EventResult.Committed.class);
-      if (text == null) {
-        expectedTable.remove(key);
-      } else {
-        expectedTable.put(key, text);
-      }
+      publish(deployment, key, text);
+    }
+  }
+
+  private void publish(TestDeployment deployment, String key, @Nullable String text) {
+    var event =
+        new Event(
+            null, bytes(key), text == null ? null : bytes(text), List.of(), Event.NO_TIMESTAMP);
+    var result =
+        value(
+            new ProduceEvents(deployment.deployment(), InstantSource.system())
+                .produce(
+                    new ProduceRequest(
+                        Optional.empty(),
+                        "t",
+                        List.of(event),
+                        HangTimeout.DURATION,
+                        Optional.empty())));
+    assertThat(result.events().getFirst()).isInstanceOf(ProduceResult.EventResult.Committed.class);
+    if (text == null) {
+      expectedTable.remove(key);
+    } else {
+      expectedTable.put(key, text);
     }
   }
 
