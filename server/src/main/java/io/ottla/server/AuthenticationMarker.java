@@ -1,6 +1,7 @@
 package io.ottla.server;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.security.authentication.AuthenticationMode;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.IOException;
@@ -15,6 +16,15 @@ import org.slf4j.LoggerFactory;
  */
 record AuthenticationMarker(Disk disk, Configuration configuration) {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticationMarker.class);
+
+  static AuthenticationMode modeOf(Configuration configuration) {
+    if (configuration.hasAuthentication()) {
+      return AuthenticationMode.REQUIRED;
+    }
+    return configuration.get(Settings.DISABLE_AUTHENTICATION)
+        ? AuthenticationMode.DISABLED
+        : AuthenticationMode.NOT_CONFIGURED;
+  }
 
   /**
    * Durably creates the markers if authentication is configured, and deletes them if it is

@@ -14,6 +14,7 @@ import io.ottla.http.security.AddressLimit;
 import io.ottla.http.server.HttpServer;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.platform.disk.Descriptors;
+import io.ottla.platform.disk.MountTable;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.memory.ProcessMemory;
@@ -104,8 +105,7 @@ final class Wiring {
         Descriptors.limit(),
         connections);
     String host = configuration.get(Settings.HOST);
-    int port = configuration.get(Settings.PORT);
-    PortCheck.requireFree(configuration);
+    checkMachine(configuration);
     SecuritySetup securitySetup = SecuritySetup.open(configuration);
     HttpServer http;
     try {
@@ -114,7 +114,7 @@ final class Wiring {
           HttpServer.start(
               new HttpServer.Config(
                       host,
-                      port,
+                      configuration.get(Settings.PORT),
                       connections,
                       memory,
                       () ->
@@ -144,6 +144,13 @@ final class Wiring {
       securitySetup.close();
       throw e;
     }
+  }
+
+  /** Throws if a port is in use or a volume is missing, before anything is written. */
+  private static void checkMachine(Configuration configuration) throws IOException {
+    PortCheck.requireFree(configuration);
+    new DataVolumes(new SystemDisk(), new MountTable(Path.of("/")))
+        .requireMounted(configuration.get(Settings.DATA_DIR));
   }
 
   private static BrokerSettings brokerSettings(
@@ -265,7 +272,8 @@ final class Wiring {
                 NodeJoin.diskReserve(configuration),
                 securitySetup.security().authenticators().nameReservations(),
                 configuration.get(Settings.DEV),
-                configuration.get(Settings.SAFE_MODE)),
+                configuration.get(Settings.SAFE_MODE),
+                AuthenticationMarker.modeOf(configuration)),
             () -> onDirectoriesLocked(configuration, http, securitySetup, crashes, isStopping));
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
     Services services =

@@ -3,6 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.driver.Api;
 import io.ottla.driver.FreePorts;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
@@ -10,7 +11,9 @@ import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.server.config.TestConfigurations;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -93,6 +96,34 @@ class AuthenticationMarkerTest {
       for (Wiring node : nodes.reversed()) {
         node.close();
       }
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void backupOfAServerWithAuthenticationIsNotRestoredWithoutIt() throws Exception {
+    Path file = directory.resolve("tokens.json");
+    var tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
+    String token = tokens.create("me", Permissions.ALL, Optional.empty()).secret().reveal();
+    String backup = directory.resolve("backup").toString();
+    try (var server = InProcessServer.start(directory.resolve("old"), "--token-file=" + file);
+        var api =
+            new Api(
+                URI.create("http://me:" + token + "@127.0.0.1:" + server.wiring().port()),
+                HangTimeout.DURATION)) {
+      api.post("/cluster", Api.object().put("name", "c").put("num_brokers", 1)).expect(201);
+      api.post("/topic", Api.object().put("name", "t")).expect(201);
+      api.post("/cluster/c/backup", Api.object().put("to", backup)).expect(200);
+    }
+    String cluster = "{'from':'%s'}".formatted(backup);
+    String topic = "{'from':'%s','topics':['t']}".formatted(backup);
+
+    try (var server = InProcessServer.start(directory.resolve("new"))) {
+      assertThat(server.restore(cluster).expect(400).toString()).contains(DISABLE);
+      assertThat(server.restore(topic).expect(400).toString()).contains(DISABLE);
+    }
+    try (var server = InProcessServer.start(directory.resolve("new"), DISABLE)) {
+      server.restore(cluster).expect(201);
     }
   }
 

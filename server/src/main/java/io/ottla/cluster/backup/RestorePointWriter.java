@@ -363,6 +363,7 @@ final class RestorePointWriter {
             view.producersRegistered());
     long guardedMs = Math.max(timeMs, newest.map(last -> last.guardedTimeMs() + 1).orElse(timeMs));
     long wallMs = host.clock().now().toWallMs(guardedMs);
+    int level = Math.max(FeatureLevel.V1_0, host.featureLevel());
     var restorePoint =
         new RestorePoint(
             newestNumber + 1,
@@ -379,7 +380,8 @@ final class RestorePointWriter {
             newest.map(last -> last.counters().max(counters)).orElse(counters),
             groups,
             wal,
-            Math.max(FeatureLevel.V1_0, host.featureLevel()));
+            level,
+            level >= FeatureLevel.V2_0 && host.requiresAuthentication());
     transitionTo(new InDoubt(restorePoint, state));
     settle();
     return restorePoint;

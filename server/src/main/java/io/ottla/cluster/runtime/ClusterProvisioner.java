@@ -227,6 +227,7 @@ final class ClusterProvisioner {
             this::featureLevel,
             config.nameReservations(),
             config.safeMode(mode.nodes()),
+            config.authentication(),
             mode::newClusterMode),
         scrubThrottler,
         clusterStorage.brokerDirectories());

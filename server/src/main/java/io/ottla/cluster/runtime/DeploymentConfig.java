@@ -6,6 +6,7 @@ import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.disk.Disk;
+import io.ottla.security.authentication.AuthenticationMode;
 import io.ottla.security.authorization.NameReservations;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -20,6 +21,7 @@ import java.util.Optional;
  * @param reserve the space to keep free on each disk
  * @param isDev whether the default cluster has one broker, and one partition per topic
  * @param isSafeMode see {@link SafeMode}
+ * @param authentication recorded in restore points, and compared with that of a restored backup
  */
 public record DeploymentConfig(
     List<Path> dataDirectories,
@@ -30,7 +32,8 @@ public record DeploymentConfig(
     DiskReserve reserve,
     NameReservations nameReservations,
     boolean isDev,
-    boolean isSafeMode) {
+    boolean isSafeMode,
+    AuthenticationMode authentication) {
   /** Returns which servers are in safe mode, given the other nodes if there are any. */
   SafeMode safeMode(Optional<Nodes> nodes) {
     return new SafeMode(

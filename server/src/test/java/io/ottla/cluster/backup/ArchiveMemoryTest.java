@@ -231,7 +231,8 @@ class ArchiveMemoryTest {
               new RestorePoint.Counters(1, 0, 0),
               groups,
               wal,
-              FeatureLevel.V1_0);
+              FeatureLevel.V1_0,
+              /* requiresAuthentication= */ false);
       assertThat(archive.commit(restorePoint)).isTrue();
       return restorePoint;
     }

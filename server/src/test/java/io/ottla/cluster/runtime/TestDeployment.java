@@ -15,6 +15,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.api.TestReplicationSettings;
+import io.ottla.security.authentication.AuthenticationMode;
 import io.ottla.security.authorization.NameReservations;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
@@ -79,7 +80,8 @@ public final class TestDeployment implements AutoCloseable {
         plain.reserve(),
         reservations,
         plain.isDev(),
-        plain.isSafeMode());
+        plain.isSafeMode(),
+        AuthenticationMode.NOT_CONFIGURED);
   }
 
   public static DeploymentConfig config(Disk disk, Path... dataDirectories) {
@@ -118,7 +120,8 @@ public final class TestDeployment implements AutoCloseable {
         reserve,
         NameReservations.NONE,
         /* isDev= */ false,
-        /* isSafeMode= */ false);
+        /* isSafeMode= */ false,
+        AuthenticationMode.NOT_CONFIGURED);
   }
 
   /** Returns a configuration with the default disk reserve and no default Kafka port. */

@@ -16,6 +16,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.security.audit.AuditLog;
+import io.ottla.security.authentication.AuthenticationMode;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authorization.NameReservations;
 import io.ottla.security.token.TokenFile;
@@ -187,7 +188,8 @@ final class EmbeddedDeployment implements AutoCloseable {
                 DiskReserve.automatic(),
                 NameReservations.NONE,
                 /* isDev= */ false,
-                /* isSafeMode= */ true),
+                /* isSafeMode= */ true,
+                AuthenticationMode.NOT_CONFIGURED),
             Optional::empty),
         TestHttpConfigs.loopback(),
         Map.of());

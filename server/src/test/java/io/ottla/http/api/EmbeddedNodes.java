@@ -23,6 +23,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.authentication.AuthenticationMode;
 import io.ottla.security.authorization.NameReservations;
 import io.ottla.service.Services;
 import java.io.IOException;
@@ -79,7 +80,8 @@ final class EmbeddedNodes implements AutoCloseable {
                   DiskReserve.automatic(),
                   NameReservations.NONE,
                   /* isDev= */ false,
-                  nodes.isSafeMode),
+                  nodes.isSafeMode,
+                  AuthenticationMode.NOT_CONFIGURED),
               () ->
                   join(
                       directory,

@@ -334,6 +334,25 @@ class RewindTest {
   }
 
   @Test
+  void jobThatArrivesDuringARewindNeedsForceToo() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      post(api, "/topic", "{'name':'jobs','partitions':1}").ok(201);
+      post(api, "/queue", "{'name':'q','topics':['jobs']}").ok(201);
+      Runnable addJob = () -> post(api, "/events", "{'topic':'jobs','value':'late'}").ok(201);
+
+      String id = startRewind(server.services(), good, at(TAKING_OVER, addJob));
+
+      api.awaitRestore(id).problem(409, "data_loss_not_allowed");
+      assertThat(post(api, "/queue/q/take", "{'wait_ms':20000}").ok(200).toString())
+          .contains("late");
+      assertThat(values(api)).containsExactly("good", "bad");
+    }
+  }
+
+  @Test
   void damagedBackupLeavesTheClusterAsItIs() throws IOException {
     try (var server = open(new SystemDisk())) {
       Api api = server.api();

@@ -102,7 +102,10 @@ final class ArchiveJson {
         new StrictParser(JSON.createParser(bytes, HEADER_BYTES + start.end(), contentBytes))) {
       T content =
           JSON.readerFor(type)
-              .with(new InjectableValues.Std().addValue(JsonMappers.FEATURE_LEVEL, level))
+              .with(
+                  new InjectableValues.Std()
+                      .addValue(JsonMappers.FEATURE_LEVEL, level)
+                      .addValue(JsonMappers.FALSE_IF_ABSENT, false))
               .readValue(parser);
       if (content == null) {
         throw new DamagedArchiveException(key, "has no content");

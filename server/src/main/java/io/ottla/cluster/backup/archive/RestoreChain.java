@@ -221,7 +221,8 @@ public record RestoreChain(
         newest.orElse(restorePoint).counters().max(used),
         restorePoint.groups(),
         wal,
-        restorePoint.level());
+        restorePoint.level(),
+        restorePoint.requiresAuthentication());
   }
 
   @Override

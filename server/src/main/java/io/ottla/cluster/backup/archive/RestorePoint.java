@@ -3,8 +3,11 @@ package io.ottla.cluster.backup.archive;
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonProperty.Access;
+import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.platform.json.JsonMappers;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.time.Instant;
@@ -33,6 +36,8 @@ import java.util.UUID;
  * @param wal the entries since the parent, in journal order for each group
  * @param level the feature level that its content may need. {@link ArchiveJson} stores it in the
  *     header, and it is not sent to other nodes
+ * @param requiresAuthentication whether the cluster's clients had to authenticate. Always false at
+ *     feature level 1
  */
 public record RestorePoint(
     @JsonProperty("number") long number,
@@ -49,7 +54,11 @@ public record RestorePoint(
     @JsonProperty("wal") List<WalObject> wal,
     @JacksonInject(JsonMappers.FEATURE_LEVEL)
         @JsonProperty(value = "level", access = Access.WRITE_ONLY)
-        int level) {
+        int level,
+    @JsonProperty("requires_authentication")
+        @JsonInclude(Include.NON_DEFAULT)
+        @JacksonInject(value = JsonMappers.FALSE_IF_ABSENT, useInput = OptBoolean.TRUE)
+        boolean requiresAuthentication) {
   public RestorePoint {
     if (groups.size() > ClusterIdentity.MAX_BROKERS + 1) {
       throw new IllegalArgumentException("a cluster cannot have " + groups.size() + " groups");
@@ -119,7 +128,8 @@ public record RestorePoint(
         counters,
         groups,
         List.of(),
-        level);
+        level,
+        requiresAuthentication);
   }
 
   /** Estimates the heap for {@link #wal}. */
@@ -172,7 +182,8 @@ public record RestorePoint(
         counters,
         groups,
         List.of(),
-        level);
+        level,
+        requiresAuthentication);
   }
 
   private RestorePoint repeatAfter(
@@ -190,7 +201,8 @@ public record RestorePoint(
         newest.counters.max(raised),
         groups,
         List.of(),
-        level);
+        level,
+        newest.requiresAuthentication);
   }
 
   /** Returns the cuts of all groups but the metadata group. */

@@ -148,7 +148,8 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
           intact.counters(),
           intact.groups(),
           List.of(),
-          intact.level());
+          intact.level(),
+          intact.requiresAuthentication());
     }
   }
 

@@ -72,6 +72,16 @@ public final class DeploymentFiles {
     return name.equals(NAME) || name.equals(COPY_NAME);
   }
 
+  /** Returns whether a data directory has a copy of the file, intact or not. Read-only. */
+  public static boolean existsInAny(Disk disk, List<Path> dataDirectories) throws IOException {
+    for (Path path : new DeploymentFiles(disk, dataDirectories).paths) {
+      if (disk.exists(path)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Throws if this build does not support the directories' version or feature level. Read-only. */
   public static void requireSupported(Disk disk, List<Path> dataDirectories)
       throws UnsupportedFormatException {

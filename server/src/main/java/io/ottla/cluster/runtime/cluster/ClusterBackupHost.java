@@ -12,6 +12,7 @@ import io.ottla.replication.api.LeaderJournal;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.WriteBarrier;
 import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.security.authentication.AuthenticationMode;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.BackupDamage;
@@ -41,7 +42,8 @@ record ClusterBackupHost(
     ClusterNetwork network,
     PeerQueries peers,
     MachineIdentity machine,
-    Supplier<RestoreLog> restores)
+    Supplier<RestoreLog> restores,
+    boolean requiresAuthentication)
     implements BackupHost {
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
@@ -54,7 +56,12 @@ record ClusterBackupHost(
     var archiver =
         new ClusterArchiver(
             new ClusterBackupHost(
-                cluster, network, context.peers(), context.machine(), context.restores()),
+                cluster,
+                network,
+                context.peers(),
+                context.machine(),
+                context.restores(),
+                context.authentication() == AuthenticationMode.REQUIRED),
             context.settings().bucket());
     network.writeFence().setCondition(() -> context.restores().get().fences(cluster.id()));
     network.setBackupRetention(archiver::retainedIndex);

@@ -12,6 +12,7 @@ import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
+import io.ottla.security.authentication.AuthenticationMode;
 import io.ottla.security.authorization.NameReservations;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.storage.segment.SegmentCache;
@@ -44,6 +45,7 @@ public record ClusterContext(
     IntSupplier featureLevel,
     NameReservations nameReservations,
     SafeMode safeMode,
+    AuthenticationMode authentication,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {
 
   MaintenanceTasks.MaintenanceConfig maintenanceConfig(

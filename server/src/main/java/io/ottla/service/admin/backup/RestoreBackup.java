@@ -175,16 +175,22 @@ public final class RestoreBackup {
           "rewind", "a drill has no backup of its own, and cannot be rewound");
     }
     try {
-      // Counts all present jobs, because those that the restore point has are not known yet.
-      new Preflight(cluster.name(), "rewind cluster " + cluster.name())
-          .guard(QueueLosses.ofCluster(cluster)::find)
-          .require(request.isForced() ? Consent.FORCE : Consent.DEFAULT);
+      if (!request.isForced()) {
+        requireNoJobs(cluster);
+      }
     } catch (ServiceException e) {
       // The same force allows both losses, so an error that asks for it names both.
       boolean isReversible = selector.from().isEmpty() && cluster.backup().isHealthy();
       throw isReversible ? e : e.error().withContext("this rewind could not be undone").exception();
     }
     return cluster;
+  }
+
+  /** Counts all present jobs, whether or not the restore point has them. May block. */
+  private static void requireNoJobs(Cluster cluster) {
+    new Preflight(cluster.name(), "rewind cluster " + cluster.name())
+        .guard(QueueLosses.ofCluster(cluster)::find)
+        .require(Consent.DEFAULT);
   }
 
   private String restoreCluster(
@@ -201,7 +207,8 @@ public final class RestoreBackup {
             request.takesOver(),
             request.isDrill(),
             selector.acceptsLoss(),
-            request.isForced());
+            request.isForced(),
+            RestoreBackup::requireNoJobs);
     SelectedBackup.Operation<String> restore =
         point -> {
           RestorePointSummary summary = point.summary();
@@ -524,7 +531,10 @@ public final class RestoreBackup {
           store,
           selector.cluster(),
           selector.at(),
-          external == null ? reportingDamage(operation) : operation);
+          backup -> {
+            deployment.restorer().requireAuthentication(backup);
+            return (external == null ? reportingDamage(operation) : operation).run(backup);
+          });
     }
   }
 

@@ -34,7 +34,8 @@ class ArchiveFormatsTest {
           new RestorePoint.Counters(5, 6, 7),
           List.of(new GroupCut(0, 5, 9, 10, new SnapshotRef(OBJECT, 8, 11, 12), 13)),
           List.of(new WalObject(OBJECT, List.of(new WalObject.Range(0, 8, 9, 1)))),
-          FeatureLevel.V1_0);
+          FeatureLevel.V1_0,
+          /* requiresAuthentication= */ false);
 
   @Test
   void objectsMatchTheirGoldenFile() throws IOException {

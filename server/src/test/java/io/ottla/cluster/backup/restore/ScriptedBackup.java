@@ -238,7 +238,8 @@ final class ScriptedBackup {
             new RestorePoint.Counters(1, 0, 0),
             cuts,
             List.of(new WalObject(object, ranges)),
-            FeatureLevel.V1_0);
+            FeatureLevel.V1_0,
+            /* requiresAuthentication= */ false);
     assertThat(archive.commit(restorePoint)).isTrue();
     return restorePoint;
   }

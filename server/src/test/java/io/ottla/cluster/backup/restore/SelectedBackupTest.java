@@ -268,7 +268,8 @@ class SelectedBackupTest {
             first.counters(),
             first.groups(),
             List.of(wal),
-            FeatureLevel.V1_0);
+            FeatureLevel.V1_0,
+            /* requiresAuthentication= */ false);
     assertThat(backup.archive.commit(forged)).isTrue();
 
     assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
@@ -343,7 +344,8 @@ class SelectedBackupTest {
             last.counters(),
             last.groups(),
             List.of(),
-            FeatureLevel.V1_0);
+            FeatureLevel.V1_0,
+            /* requiresAuthentication= */ false);
     assertThat(backup.archive.commit(oldest)).isTrue();
 
     assertThat(backup.archive.oldest(oldest.deleted(1))).isEqualTo(oldest);
