@@ -71,11 +71,11 @@ export class Lease {
   /** Renews the lease before its handler starts. Resolves to whether it is certain to hold its event. */
   async confirm(): Promise<boolean> {
     for (;;) {
-      const previousMs = this.#renewedAtMs;
+      const sentAtMs = performance.now();
       if (await this.#renew()) break;
       if (!this.#hasExpired()) return true;
-      // Otherwise the renewal has succeeded, but its response has waited for the event loop too.
-      if (this.#renewedAtMs === previousMs) return false;
+      // A slow renewal may have waited for the event loop too. To give up would leave a last attempt as a dead letter that never started.
+      if (performance.now() - sentAtMs < this.#durationMs / 3 || this.#queue.shutdown.isStopped) return false;
     }
     this.#queue.transport.warn(`Lease lost before the handler could start, because the event loop was blocked: ${this.label}`);
     this.#loss.abort();

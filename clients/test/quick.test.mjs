@@ -416,7 +416,7 @@ describe('the limit on producers', () => {
 
 describe('a worker whose event loop was blocked', () => {
   /** Leases a job to each of two loops at once. The handler that starts first takes `blockedMs` without yielding. */
-  async function workOnTwoJobs(t, blockedMs, renew) {
+  async function workOnTwoJobs(t, blockedMs, renew, blockedAgainMs = () => 0) {
     const [bothTakes, steps] = [deferred(), []];
     const lease = { lost: [], lease_ms: 30_000 };
     let takes = 0;
@@ -432,7 +432,7 @@ describe('a worker whose event loop was blocked', () => {
     });
     const now = performance.now.bind(performance);
     let blockingLease;
-    t.mock.method(performance, 'now', () => now() + (blockingLease ? blockedMs : 0));
+    t.mock.method(performance, 'now', () => now() + (blockingLease ? blockedMs : 0) + blockedAgainMs());
 
     await ottla.work('q', (job) => void (steps.push('start'), (blockingLease ??= job.lease)), { concurrency: 2, maxJobs: 2 });
     return { steps, warnings };
@@ -449,6 +449,15 @@ describe('a worker whose event loop was blocked', () => {
     const { steps } = await workOnTwoJobs(t, 31_000, () => gatewayError(502));
 
     assert.deepEqual(steps, ['start', 'renew', 'renew', 'postpone']);
+  });
+
+  it('keeps a job whose renewal has failed while the loop was blocked again', async (t) => {
+    let renewals = 0;
+    const renew = (_, lease) => (++renewals <= 2 ? gatewayError(504) : json(lease));
+
+    const { steps } = await workOnTwoJobs(t, 31_000, renew, () => (renewals > 0 ? 31_000 : 0));
+
+    assert.deepEqual(steps, ['start', 'renew', 'renew', 'renew', 'start']);
   });
 
   it('renews an aged lease before it starts the job', async (t) => {
