@@ -304,19 +304,20 @@ function SearchResults({ cluster, topic, filters }) {
 
 /** Downloads all events that match the filters as NDJSON. */
 function Export({ cluster, topic, filters }) {
-  const [state, setState] = useState({ count: 0, isRunning: false, problem: null, isTruncated: false });
+  const idle = { count: 0, filterErrors: 0, isRunning: false, problem: null, isTruncated: false };
+  const [state, setState] = useState(idle);
   const save = async () => {
-    setState({ count: 0, isRunning: true, problem: null, isTruncated: false });
+    setState({ ...idle, isRunning: true });
     try {
-      const { blob, count, isTruncated } = await exportEvents({ cluster, topic, filters }, (soFar) =>
+      const { blob, ...saved } = await exportEvents({ cluster, topic, filters }, (soFar) =>
         setState((last) => ({ ...last, count: soFar })),
       );
       const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(blob), download: `${topic}.ndjson` });
       link.click();
       URL.revokeObjectURL(link.href);
-      setState({ count, isRunning: false, problem: null, isTruncated });
+      setState({ ...idle, ...saved });
     } catch (problem) {
-      setState({ count: 0, isRunning: false, problem, isTruncated: false });
+      setState({ ...idle, problem });
     }
   };
   return [
@@ -325,6 +326,7 @@ function Export({ cluster, topic, filters }) {
       { type: 'button', disabled: state.isRunning, onClick: save },
       state.isRunning ? `Saving, ${number(state.count)} so far…` : 'Save as NDJSON',
     ),
+    h(FilterErrors, { count: state.filterErrors }),
     state.isTruncated &&
       h(
         Notice,

@@ -110,7 +110,8 @@ function ExportForm({ cluster, topic }) {
     const range = { format, filter, from: parseTime(from), until: parseTime(until) };
     const response = await send('GET', '/export', { query: { cluster, topic, ...range, ...(fields.format === 'csv' && { columns }) } });
     const file = await response.blob().catch(() => {
-      throw new Problem(0, { code: 'no_response', detail: 'The export was cut short, so nothing was saved.' });
+      const hint = filter ? ' The filter may have failed on an event, for example because a field has the wrong type.' : '';
+      throw new Problem(0, { code: 'no_response', detail: `The export was cut short, so nothing was saved.${hint}` });
     });
     const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(file), download: `${topic}.${fields.format}` });
     link.click();

@@ -55,13 +55,15 @@ async function page({ cluster, topic, filters, cursor, limit }, signal = undefin
  *
  * @param {{cluster: string, topic: string, filters: !Object<string, string>}} search
  * @param {function(number): void} onProgress called with the number of events so far
- * @return {!Promise<{blob: !Blob, count: number, isTruncated: boolean}>} `isTruncated` is true if the size limit was reached
+ * @return {!Promise<{blob: !Blob, count: number, filterErrors: number, isTruncated: boolean}>} `isTruncated` is true if the size limit was
+ *     reached
  */
 export async function exportEvents({ cluster, topic, filters }, onProgress) {
   const lines = [];
   let characters = 0;
   let cursor;
   let count = 0;
+  let filterErrors = 0;
   do {
     const found = await searchPage({ cluster, topic, filters, cursor, limit: 1000 });
     for (const event of found.events) {
@@ -73,8 +75,9 @@ export async function exportEvents({ cluster, topic, filters }, onProgress) {
       characters += line.length;
     }
     count += found.events.length;
+    filterErrors += found.filter_errors ?? 0;
     cursor = found.next_cursor;
     onProgress(count);
   } while (cursor && characters < MAX_CHARACTERS);
-  return { blob: new Blob(lines, { type: 'application/x-ndjson' }), count, isTruncated: Boolean(cursor) };
+  return { blob: new Blob(lines, { type: 'application/x-ndjson' }), count, filterErrors, isTruncated: Boolean(cursor) };
 }

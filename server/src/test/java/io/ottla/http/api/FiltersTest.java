@@ -103,6 +103,14 @@ class FiltersTest {
   }
 
   @Test
+  void exportWhoseFilterFailsAtOnceIsRejected() {
+    publish(0, "b1");
+
+    api.get(events.replace("/events", "/export") + "&filter=" + urlEncode("int(key) == 1"))
+        .problem(422, "invalid_filter");
+  }
+
+  @Test
   void longScanReturnsEmptyPagesAndStillFindsItsMatches() {
     publish(0, "a1");
     for (int i = 0; i < 35; i++) {

@@ -50,12 +50,37 @@ public final class GetExport {
             : new ExportFormat.Ndjson();
     TopicRequest range = rangeOf(request, fields);
     request.streamLimit().beginStream();
+    EventStream events = reader.stream(range);
     return new Reply.Streamed(
         isCsv ? ContentTypes.CSV : ContentTypes.NDJSON,
         Map.of(
             "Content-Disposition",
             "attachment; filename=\"%s.%s\"".formatted(range.topic(), extension)),
-        new Body(reader.stream(range), format));
+        new Body(events, readFirst(events), format));
+  }
+
+  /** Reads before the response begins, while an error can still be its status. */
+  private static Chunk readFirst(EventStream events) throws InterruptedException {
+    try {
+      return requireWhole(events.next(Duration.ZERO));
+    } catch (InterruptedException | RuntimeException e) {
+      events.close();
+      throw e;
+    }
+  }
+
+  private static Chunk requireWhole(Chunk chunk) {
+    if (!chunk.skipped().isEmpty()) {
+      throw new ServiceException(
+          ErrorCode.OFFSET_OUT_OF_RANGE, "events were deleted before they were read");
+    }
+    if (chunk.filterErrors() > 0) {
+      throw new ServiceException(
+          ErrorCode.INVALID_FILTER,
+          "the filter failed on an event, for example because a field has the wrong type."
+              + " 'ottla consume' skips such events");
+    }
+    return chunk;
   }
 
   private static TopicRequest rangeOf(Request request, Fields fields) {
@@ -96,12 +121,14 @@ public final class GetExport {
   static final class Body extends EventStreamBody {
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
+    private final Chunk first;
     private final ExportFormat format;
     private byte[] withheld = {};
     private boolean isComplete;
 
-    Body(EventStream events, ExportFormat format) {
+    Body(EventStream events, Chunk first, ExportFormat format) {
       super(events);
+      this.first = first;
       this.format = format;
     }
 
@@ -110,9 +137,10 @@ public final class GetExport {
       byte[] ending;
       try {
         write(format.header(), out);
+        write(first, out);
         while (hasMore()) {
-          write(events.next(MAX_WAIT), out);
           out.flush();
+          write(requireWhole(events.next(MAX_WAIT)), out);
         }
         isComplete = events.isComplete();
         ending = isComplete ? withheld : ExportFormat.incompleteNotice("the server has ended it");
@@ -124,16 +152,6 @@ public final class GetExport {
     }
 
     private void write(Chunk chunk, StreamOutput out) {
-      if (!chunk.skipped().isEmpty()) {
-        throw new ServiceException(
-            ErrorCode.OFFSET_OUT_OF_RANGE, "events were deleted before they were read");
-      }
-      if (chunk.filterErrors() > 0) {
-        throw new ServiceException(
-            ErrorCode.INVALID_FILTER,
-            "the filter failed on an event, for example because a field has the wrong type."
-                + " 'ottla consume' skips such events");
-      }
       for (PartitionRecords records : chunk.records()) {
         for (RecordRun run : records.runs()) {
           EventLines lines = EventLines.of(run, records, /* asText= */ false);

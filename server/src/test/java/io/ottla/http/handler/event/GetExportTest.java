@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Test;
 class GetExportTest {
   private static final ExportFormat CSV = new ExportFormat.Csv("key");
 
+  private static final EventStream.Chunk FIRST = EventStream.Chunk.empty(null);
+
   /** What a decoder makes of a byte that is not UTF-8. */
   private static final String NOT_UTF_8 = "\ufffd";
 
@@ -67,8 +69,8 @@ class GetExportTest {
 
   @Test
   void onlyTheEndOfTheRangeCompletesTheLastRecord() throws Exception {
-    var whole = new GetExport.Body(new OneChunk(List::of), CSV);
-    var stopped = new GetExport.Body(new OneChunk(List::of), CSV);
+    var whole = new GetExport.Body(new OneChunk(List::of), FIRST, CSV);
+    var stopped = new GetExport.Body(new OneChunk(List::of), FIRST, CSV);
     stopped.end();
 
     assertThat(StreamBodyCapture.capture(whole)).isEqualTo("\"key\"\n");
@@ -82,7 +84,7 @@ class GetExportTest {
   void aGapAbortsTheExportEvenInItsLastChunk() throws Exception {
     var body =
         new GetExport.Body(
-            new OneChunk(() -> List.of(new Skipped(new NamedPartition("t", 0), 0, 5))), CSV);
+            new OneChunk(() -> List.of(new Skipped(new NamedPartition("t", 0), 0, 5))), FIRST, CSV);
 
     assertThat(StreamBodyCapture.capture(body))
         .isEqualTo(
@@ -96,7 +98,7 @@ class GetExportTest {
   void aFilterErrorAbortsTheExport() throws Exception {
     var events = new OneChunk(List::of);
     events.filterErrors = 1;
-    var body = new GetExport.Body(events, CSV);
+    var body = new GetExport.Body(events, FIRST, CSV);
 
     assertThat(StreamBodyCapture.capture(body))
         .contains("incomplete: the filter failed on an event");
@@ -110,6 +112,7 @@ class GetExportTest {
             new OneChunk(() -> {
               throw new ServiceException(ErrorCode.TOPIC_NOT_FOUND, "\"t\" is gone");
             }),
+            FIRST,
             CSV);
 
     assertThat(StreamBodyCapture.capture(body)).containsOnlyOnce("\"").contains("'t' is gone");
