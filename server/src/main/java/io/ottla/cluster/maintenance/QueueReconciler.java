@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 final class QueueReconciler {
   private final Supplier<ClusterView> views;
   private final BooleanSupplier readBarrier;
-  private final LongSupplier wallMs;
+  private final LongSupplier guardedMs;
   private final Map<Integer, Pass> previousByGroup = new HashMap<>();
 
   /**
@@ -58,11 +58,13 @@ final class QueueReconciler {
   }
 
   /** What the metadata demands of a state. It has no command if the state should be absent. */
-  private record Desired(Optional<QueueCommand.Open> open, DeliveryRules rules) {
-    static final Desired ABSENT = new Desired(Optional.empty(), DeliveryRules.NONE);
+  private record Desired(Optional<QueueCommand.Open> open, DeliveryRules rules, long holdEndMs) {
+    static final Desired ABSENT = new Desired(Optional.empty(), DeliveryRules.NONE, 0);
 
     boolean matches(QueueTable table, QueueKey key) {
-      return table.matches(key, open) && table.deliveryRules(key).equals(rules);
+      return table.matches(key, open)
+          && table.deliveryRules(key).equals(rules)
+          && table.holdEndMs(key) == holdEndMs;
     }
   }
 
@@ -71,15 +73,17 @@ final class QueueReconciler {
    *
    * @param readBarrier blocks until the view is current, and returns whether that succeeded
    */
-  QueueReconciler(Supplier<ClusterView> views, BooleanSupplier readBarrier, LongSupplier wallMs) {
+  QueueReconciler(
+      Supplier<ClusterView> views, BooleanSupplier readBarrier, LongSupplier guardedMs) {
     this.views = views;
-    this.wallMs = wallMs;
+    this.guardedMs = guardedMs;
     this.readBarrier = readBarrier;
   }
 
   /**
-   * Returns the commands that open, upgrade and close queues, or change their owners or rules. Like
-   * the drop of a partition, a close or a change requires a read barrier, and so may block.
+   * Returns the commands that open, upgrade and close queues, or change their owners, rules or
+   * holds. Like the drop of a partition, a close or a change requires a read barrier, and so may
+   * block.
    */
   List<DataCommand> diff(int group, long term, int featureLevel, QueueTable table) {
     ClusterView view = views.get();
@@ -113,10 +117,15 @@ final class QueueReconciler {
       }
       if (upgrades && !table.contains(key)) {
         commands.add(upgrade(key));
-        remainingHold(latestView, key).ifPresent(commands::add);
       }
       if (!table.deliveryRules(key).equals(desired.rules())) {
         commands.add(new DataCommand.OfQueue(key, new QueueCommand.Configure(desired.rules())));
+        opens++;
+      }
+      if (table.holdEndMs(key) != desired.holdEndMs()) {
+        long delayMs = Math.max(0, desired.holdEndMs() - guardedMs.getAsLong());
+        commands.add(
+            new DataCommand.OfQueue(key, new ThrottleCommand.Hold(desired.holdEndMs(), delayMs)));
         opens++;
       }
     }
@@ -126,13 +135,6 @@ final class QueueReconciler {
 
   private static DataCommand upgrade(QueueKey key) {
     return new DataCommand.OfQueue(key, new QueueCommand.Upgrade());
-  }
-
-  private Optional<DataCommand> remainingHold(ClusterView view, QueueKey key) {
-    return view.queueOfSource(key.sourceId())
-        .map(queue -> queue.heldUntilMs() - wallMs.getAsLong())
-        .filter(delayMs -> delayMs > 0)
-        .map(delayMs -> new DataCommand.OfQueue(key, new ThrottleCommand.Hold(delayMs)));
   }
 
   /**
@@ -195,7 +197,8 @@ final class QueueReconciler {
         .map(source ->
             new Desired(
                 Optional.of(queue.openCommand(source, topic, key.partition())),
-                queue.settings().delivery().rules()))
+                queue.settings().delivery().rules(),
+                queue.holds().endMs(topic.name())))
         .orElse(Desired.ABSENT);
   }
 }

@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -65,6 +66,9 @@ public final class Reconciler implements AutoCloseable {
   private static final Duration REMOTE_POLL_INTERVAL = Duration.ofMillis(20);
   private static final int COMMANDS_PER_ENTRY = 500;
 
+  /** How long a pass waits for one group's commands. The group may have just lost its majority. */
+  private static final long MAX_COMMIT_WAIT_MS = 250;
+
   private final ServingCluster cluster;
   private final Runnable updateMetadata;
   private final Loop loop;
@@ -83,6 +87,11 @@ public final class Reconciler implements AutoCloseable {
    */
   private final Map<Integer, Inputs> convergedInputs = new HashMap<>();
 
+  /**
+   * The latest submission to each group, which passes skip until it ends. Reconciler thread only.
+   */
+  private final Map<Integer, CompletableFuture<?>> submissions = new HashMap<>();
+
   private Duration timeUntilDue = PASS_INTERVAL; // reconciler thread only
 
   /** Identifies everything that the comparison of a group's partitions and queues depends on. */
@@ -94,7 +103,7 @@ public final class Reconciler implements AutoCloseable {
     this.cluster = cluster;
     this.queueLosses = new QueueLossLog(cluster.clock().millis());
     this.queues =
-        new QueueReconciler(cluster::view, cluster::awaitCurrentView, cluster.clock()::wallMs);
+        new QueueReconciler(cluster::view, cluster::awaitCurrentView, cluster.clock()::millis);
     this.updateMetadata = updateMetadata;
     this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }
@@ -265,12 +274,16 @@ public final class Reconciler implements AutoCloseable {
     try {
       reconcile(group);
     } catch (RuntimeException | Error e) {
-      LOG.error("reconciliation failed: cluster={} group={}", cluster.name(), group.number(), e);
+      logFailure(group, e);
       schedulePass(PASS_INTERVAL);
     }
   }
 
   private void reconcile(DataGroup group) throws InterruptedException {
+    CompletableFuture<?> submission = submissions.get(group.number());
+    if (submission != null && !submission.isDone()) {
+      return;
+    }
     // Bind the commands to the current term, because a later leader may have a newer view.
     Optional<Leadership> leadership = group.replication().leadership();
     ClockReading now = cluster.clock().now();
@@ -301,12 +314,41 @@ public final class Reconciler implements AutoCloseable {
     advanceQueueClock(group, leader.get().queues());
     if (!commands.isEmpty()) {
       schedulePass(PASS_INTERVAL);
+      submit(group, leadership.get().term(), commands);
     }
+  }
+
+  /** Waits briefly for the outcome. One that comes later causes another pass. */
+  private void submit(DataGroup group, long term, List<DataCommand> commands) {
+    CompletableFuture<Boolean> submission =
+        CompletableFuture.runAsync(
+                () -> submitInEntries(group, term, commands), Thread::startVirtualThread)
+            .handle((_, failure) -> {
+              if (failure != null) {
+                logFailure(group, failure);
+              }
+              return true;
+            });
+    submissions.put(group.number(), submission);
+    if (!submission
+        .copy()
+        .completeOnTimeout(false, MAX_COMMIT_WAIT_MS, TimeUnit.MILLISECONDS)
+        .join()) {
+      var _ = submission.thenRun(this::wakeUp);
+    }
+  }
+
+  private void logFailure(DataGroup group, Throwable failure) {
+    LOG.error(
+        "reconciliation failed: cluster={} group={}", cluster.name(), group.number(), failure);
+  }
+
+  private void submitInEntries(DataGroup group, long term, List<DataCommand> commands) {
     int from = 0;
     while (from < commands.size()) {
       List<DataCommand> chunk = commands.subList(from, endOfEntry(commands, from));
       from += chunk.size();
-      var outcome = group.accumulator().submitInTerm(leadership.get().term(), chunk);
+      var outcome = group.accumulator().submitInTerm(term, chunk);
       LOG.debug(
           "reconciled: cluster={} group={} commands={} outcome={}",
           cluster.name(),

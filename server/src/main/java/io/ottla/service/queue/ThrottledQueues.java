@@ -1,38 +1,34 @@
 package io.ottla.service.queue;
 
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.FeatureLevel;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.state.datagroup.CommandResult;
-import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.DeliverySettings;
+import io.ottla.state.metadata.Holds;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.QueueOrder;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.queue.DeliveryRules;
 import io.ottla.state.queue.QueueCounts;
-import io.ottla.state.queue.ThrottleCommand;
 import io.ottla.state.queue.ThrottleStatus;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.LongUnaryOperator;
+import java.util.function.LongPredicate;
+import java.util.function.UnaryOperator;
 
 /** The operations that are specific to a queue's {@link DeliverySettings}, and holds. Stateless. */
 public final class ThrottledQueues {
   public static final long MAX_HOLD_MS = 86_400_000;
 
-  /** The stored end of a hold is rounded up to this, so that many holds share a metadata write. */
-  private static final long STORED_HOLD_STEP_MS = 1000;
+  /** The end of a hold is rounded up to this, so that many holds share a metadata write. */
+  private static final long HOLD_STEP_MS = 100;
 
   private ThrottledQueues() {}
 
@@ -100,78 +96,69 @@ public final class ThrottledQueues {
           DeliveryRules rules = latest.queue().settings().delivery().rules();
           if (!latest.queryAll(new QueueQuery.DescribeThrottle()).stream()
               .allMatch(status -> status.rules().equals(rules))) {
-            String detail = "the limits are stored, but not yet in effect in all partitions";
-            throw ServiceError.of(ErrorCode.NO_LEADER, detail).retrySoon().exception();
+            throw notInEffect("the limits are");
           }
         });
   }
 
   /**
-   * Suspends the deliveries of the view's topics, and blocks until that is committed. If the view
-   * has all topics, the hold also covers the partitions and topics that are added while it lasts.
+   * Suspends the deliveries of the view's topics, and blocks until its available partitions have
+   * stopped. The others stop when they return. If the view has all topics, the hold also covers
+   * those that are added while it lasts.
    *
    * @param delayMs from 1 to {@link #MAX_HOLD_MS}. A longer hold stays in effect
    */
   public static void hold(ServedQueue queue, long delayMs) {
     requireLevel(queue.cluster().featureLevel(), "hold_ms requires");
-    long endMs = queue.cluster().clock().wallMs() + delayMs;
-    long storedEndMs = Math.ceilDiv(endMs, STORED_HOLD_STEP_MS) * STORED_HOLD_STEP_MS;
-    ServedQueue latest =
+    long nowMs = queue.cluster().clock().millis();
+    long endMs = Math.ceilDiv(nowMs + delayMs, HOLD_STEP_MS) * HOLD_STEP_MS;
+    List<String> topics =
         queue.hasAllPartitions()
-            ? storeHold(queue, heldUntilMs -> Math.max(heldUntilMs, storedEndMs))
-            : queue;
-    submitToAll(latest, latest.awaitReady().partitions(), new ThrottleCommand.Hold(delayMs));
+            ? List.of(Holds.ALL_TOPICS)
+            : queue.topics().stream().map(Topic::name).toList();
+    changeHolds(queue, holds -> holds.plus(topics, endMs, nowMs));
+    awaitHolds(queue, appliedEndMs -> appliedEndMs >= endMs);
   }
 
-  /**
-   * Changes {@link Queue#heldUntilMs}, and returns a view with every partition that may have been
-   * opened with an earlier value.
-   */
-  private static ServedQueue storeHold(ServedQueue queue, LongUnaryOperator change) {
-    while (true) {
-      Queue before = queue.latest().queue();
-      Queue after = before.withHeldUntilMs(change.applyAsLong(before.heldUntilMs()));
-      if (Queues.compareAndSet(queue.cluster(), Optional.of(before), Optional.of(after))) {
-        return queue.latest();
-      }
+  /** Ends all holds, and blocks until the available partitions deliver again. */
+  public static void endHold(ServedQueue queue) {
+    if (!queue.queue().holds().equals(Holds.NONE)) {
+      changeHolds(queue, _ -> Holds.NONE);
+      awaitHolds(queue, appliedEndMs -> appliedEndMs == 0);
     }
   }
 
-  /** Ends any hold, and blocks until that is committed. */
-  public static void endHold(ServedQueue served) {
-    if (served.cluster().featureLevel() >= FeatureLevel.V2_0) {
-      ServedQueue queue =
-          served.queue().heldUntilMs() == 0 ? served : storeHold(served, _ -> 0).awaitReady();
-      var statuses = queue.batchedQuery(new QueueQuery.DescribeThrottle());
-      List<QueuePartition> held =
-          queue.partitions().stream()
-              .filter(
-                  each -> statuses.apply(each).filter(status -> status.heldForMs() > 0).isPresent())
-              .toList();
-      submitToAll(queue, held, new ThrottleCommand.Hold(0));
-    }
+  private static void changeHolds(ServedQueue queue, UnaryOperator<Holds> change) {
+    Queue before;
+    do {
+      before = queue.latest().queue();
+    } while (!Queues.compareAndSet(
+        queue.cluster(),
+        Optional.of(before),
+        Optional.of(before.with(change.apply(before.holds())))));
   }
 
-  private static void submitToAll(
-      ServedQueue queue, List<QueuePartition> partitions, ThrottleCommand command) {
-    Map<Integer, List<DataCommand>> byGroup = new TreeMap<>();
-    for (QueuePartition partition : partitions) {
-      byGroup
-          .computeIfAbsent(partition.group().number(), _ -> new ArrayList<>())
-          .add(new DataCommand.OfQueue(partition.key(), command));
-    }
-    byGroup.forEach((group, commands) ->
-        LeaderRetry.run(
-            queue.cluster(),
-            () -> {
-              CommandResult result =
-                  queue.cluster().dataGroup(group).accumulator().submitAndAwait(commands);
-              if (!result.equals(CommandResult.DONE)) {
-                throw DataGroup.commandFailed(
-                        ErrorCode.NO_LEADER, "a partition of the queue is unavailable", result)
-                    .exception();
-              }
-            }));
+  /** Waits until each available partition has applied a change of the holds, or a later one. */
+  private static void awaitHolds(ServedQueue queue, LongPredicate includesChange) {
+    LeaderRetry.run(
+        queue.cluster(),
+        () -> {
+          ServedQueue latest = queue.latest();
+          var statuses = latest.batchedQuery(new QueueQuery.DescribeThrottle());
+          for (QueuePartition partition : latest.partitions()) {
+            long endMs = latest.queue().holds().endMs(partition.topic().name());
+            long appliedEndMs =
+                statuses.apply(partition).map(ThrottleStatus::holdEndMs).orElse(endMs);
+            if (appliedEndMs != endMs && !includesChange.test(appliedEndMs)) {
+              throw notInEffect("the change of the hold is");
+            }
+          }
+        });
+  }
+
+  private static ServiceException notInEffect(String subject) {
+    String detail = subject + " stored, but not yet in effect in all partitions";
+    return ServiceError.of(ErrorCode.NO_LEADER, detail).retrySoon().exception();
   }
 
   /**

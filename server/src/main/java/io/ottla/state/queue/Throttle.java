@@ -25,7 +25,7 @@ import java.nio.ByteBuffer;
  * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
- * boolean isPresent | DeliveryRules | Turn | boolean isTurnOver
+ * boolean isPresent | DeliveryRules | Turn | boolean isTurnOver | long holdEndMs
  * | long heldUntilMs, heldTurn, turnEndMs, deliveries, nextDeliveryNanos, inFlightElsewhere
  * }</pre>
  */
@@ -51,6 +51,9 @@ final class Throttle {
   /** When a worker last asked in vain. Only this replica knows that, and apply never uses it. */
   long turnedAwayMs;
 
+  /** The {@link ThrottleCommand.Hold#endMs} of the latest hold. */
+  long holdEndMs;
+
   private long heldUntilMs;
   private Turn turn = Turn.NONE;
   private long heldTurn;
@@ -75,8 +78,10 @@ final class Throttle {
 
   void apply(ThrottleCommand command, long nowMs) {
     switch (command) {
-      case ThrottleCommand.Hold(long delayMs) ->
-          heldUntilMs = delayMs == 0 ? 0 : Math.max(heldUntilMs, nowMs + delayMs);
+      case ThrottleCommand.Hold(long endMs, long delayMs) -> {
+        holdEndMs = endMs;
+        heldUntilMs = delayMs == 0 ? 0 : nowMs + delayMs;
+      }
       case ThrottleCommand.EndTurn(Turn next) -> {
         if (isHolder() && next.number() > turn.number()) {
           turn = next;
@@ -203,6 +208,7 @@ final class Throttle {
         untilDueMs,
         untilDueMs <= 0 && allowance(leased, view.nowMs) > 0,
         untilDueMs <= 0 && Math.abs(view.nowMs - turnedAwayMs) <= 2 * TURN_CHECK_MS,
+        holdEndMs,
         Math.max(0, heldUntilMs - view.nowMs));
   }
 
@@ -215,7 +221,8 @@ final class Throttle {
     if (!isNone()) {
       RULES.write(rules, out);
       TURN.write(turn, out);
-      out.putBoolean(isTurnOver).putLong(heldUntilMs).putLong(heldTurn).putLong(turnEndMs);
+      out.putBoolean(isTurnOver).putLong(holdEndMs);
+      out.putLong(heldUntilMs).putLong(heldTurn).putLong(turnEndMs);
       out.putLong(deliveries).putLong(nextDeliveryNanos).putLong(inFlightElsewhere);
     }
   }
@@ -228,6 +235,7 @@ final class Throttle {
     throttle.rules = RULES.read(in);
     throttle.turn = TURN.read(in);
     throttle.isTurnOver = in.get() != 0;
+    throttle.holdEndMs = in.getLong();
     throttle.heldUntilMs = in.getLong();
     throttle.heldTurn = in.getLong();
     throttle.turnEndMs = in.getLong();

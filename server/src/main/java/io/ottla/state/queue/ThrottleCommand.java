@@ -5,12 +5,13 @@ import io.ottla.platform.codec.Kind;
 /** A change to a {@link Throttle}. Applying one twice is harmless. Requires feature level 2. */
 public sealed interface ThrottleCommand extends QueueCommand {
   /**
-   * Suspends deliveries.
+   * Suspends deliveries, in place of any earlier hold.
    *
-   * @param delayMs from now. It never shortens a hold, except that 0 ends it
+   * @param endMs the hold's end in the queue's definition, which identifies it; 0 for none
+   * @param delayMs its remainder, from now
    */
   @Kind(17)
-  record Hold(long delayMs) implements ThrottleCommand {}
+  record Hold(long endMs, long delayMs) implements ThrottleCommand {}
 
   /** Ends the partition's turn, if it holds one before the next. */
   @Kind(18)

@@ -13,7 +13,8 @@ package io.ottla.state.queue;
  * @param untilDueMs the time until a job is due, whatever the limits; zero or negative if one is
  * @param canDeliver whether a take could get a job now
  * @param isWaitedFor whether a worker has just asked for one of its due jobs in vain
- * @param heldForMs the remainder of a {@link ThrottleCommand.Hold}, or 0
+ * @param holdEndMs identifies the latest {@link ThrottleCommand.Hold}
+ * @param heldForMs the remainder of that hold, or 0
  */
 public record ThrottleStatus(
     DeliveryRules rules,
@@ -27,6 +28,7 @@ public record ThrottleStatus(
     long untilDueMs,
     boolean canDeliver,
     boolean isWaitedFor,
+    long holdEndMs,
     long heldForMs) {
   /** Returns whether the partition has begun a turn, and not ended it. */
   public boolean isHolder() {

@@ -358,8 +358,9 @@ class AnyNodeTest {
     endpoint.start();
     try {
       String webhook =
-          "{'name':'$','topics':['$'],'url':'http://127.0.0.1:%d','rate_limit':{'jobs':1000,'per_ms':1000}}";
-      send("POST", "/webhook", webhook.formatted(endpoint.getAddress().getPort())).ok(201);
+          "{'name':'$','topics':['$'],'url':'http://127.0.0.1:%d','rate_limit':{'jobs':1000,'per_ms':1000}}"
+              .formatted(endpoint.getAddress().getPort());
+      send("POST", "/webhook", webhook).ok(201);
       // Partition 0 has had the turn from the start, so its first delivery would end that.
       String backlog = String.join(",", Collections.nCopies(20, "{'partition':2,'value':0}"));
       send("POST", "/events?topic=$", "[" + backlog + "]").ok(201);

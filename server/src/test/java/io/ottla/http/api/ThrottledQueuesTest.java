@@ -2,7 +2,12 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.queue.ThrottledQueues;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +93,26 @@ class ThrottledQueuesTest {
     queue.send("PATCH", "/queue/$", "{'topics':['$-next'],'force':true}").ok(200);
     queue.send("POST", "/events?topic=$-next", "[{'value':4}]").ok(201);
     queue.awaitFields("throttled_by=hold ready=1");
+    assertThat(take("").get("events")).isEmpty();
+  }
+
+  @Test
+  void holdOnOneTopicCoversItsAddedPartitionsAndNoOtherTopic() {
+    queue.send("POST", "/topic", "{'name':'$-other'}").ok(201);
+    queue.send("POST", "/queue", "{'name':'$','topics':['$','$-other']}").ok(201);
+    ServedQueue all =
+        deployment
+            .services()
+            .queues(Permissions.ALL, Action.CONSUME)
+            .find(Optional.empty(), queue.name());
+
+    ThrottledQueues.hold(all.forTopic(all.topics().getFirst()), 3_600_000);
+
+    queue.send("PATCH", "/topic/$", "{'partitions':2}").ok(200);
+    queue.publish("{'partition':0,'value':'held'},{'partition':1,'value':'held'}");
+    queue.send("POST", "/events?topic=$-other", "[{'value':'free'}]").ok(201);
+    queue.awaitFields("ready=3");
+    assertThat(take("'max_events':10").findValuesAsString("value")).containsExactly("free");
     assertThat(take("").get("events")).isEmpty();
   }
 

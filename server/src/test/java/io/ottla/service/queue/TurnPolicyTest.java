@@ -117,7 +117,7 @@ class TurnPolicyTest {
   void heldPartitionDoesNotKeepTheTurn() {
     var queue = new TurnSimulation(Seeds.current(), 1, 0);
     queue.partitions.forEach(each -> each.endOffset = BACKLOG);
-    queue.partitions.getFirst().apply(new ThrottleCommand.Hold(60_000));
+    queue.partitions.getFirst().apply(new ThrottleCommand.Hold(1, 60_000));
     queue.configure(100, 0);
 
     queue.run(1000);
@@ -132,7 +132,7 @@ class TurnPolicyTest {
     var queue = new TurnSimulation(Seeds.current(), 0);
     Partition partition = queue.partitions.getFirst();
     partition.endOffset = BACKLOG;
-    partition.apply(new ThrottleCommand.Hold(500));
+    partition.apply(new ThrottleCommand.Hold(1, 500));
 
     partition.skewMs = 3_600_000;
     queue.run(500);

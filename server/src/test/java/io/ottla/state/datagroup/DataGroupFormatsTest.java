@@ -254,7 +254,7 @@ class DataGroupFormatsTest {
             new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, ScanRules.NONE),
             new QueueCommand.Configure(new DeliveryRules(10, 1000, 4, true, true, 2)),
             new ThrottleCommand.BeginTurn(new Turn(1, key, 3, 0), 1000, 1),
-            new ThrottleCommand.Hold(2000),
+            new ThrottleCommand.Hold(1, 2000),
             new ThrottleCommand.EndTurn(new Turn(2, new QueueKey(ORDERS, 1, 9), 3, 1)));
     List<DataCommand> all = new ArrayList<>();
     all.add(new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, 4000)));

@@ -10,6 +10,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -101,7 +102,7 @@ class MetadataFormatsTest {
 
   @Test
   void heldQueueMatchesGoldenFile() throws IOException {
-    Queue held = queueNamed("q", 1).withHeldUntilMs(1_800_000_000_000L);
+    Queue held = queueNamed("q", 1).with(new Holds(Map.of("*", 1000L, "liked", 2000L)));
     var create = new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.of(held));
     MetadataStateMachine metadata = new MetadataStateMachine(_ -> {});
     long index = 0;

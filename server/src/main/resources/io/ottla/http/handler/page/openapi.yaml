@@ -4727,7 +4727,7 @@ paths:
         Streams the existing events of all partitions as one file, in order within each partition.
 
         A response that is cut short is aborted, and its last record is malformed. That also happens if events are deleted
-        before they are read, or if the filter fails on an event of the range.
+        before they are read, or if the filter fails on an event of the range. Among the first events, that is an error response instead.
 
         In CSV, the apostrophe is also added after a semicolon, a tab or a line break within a cell, where some spreadsheets begin another.
       parameters:
@@ -9285,7 +9285,7 @@ components:
     HoldMs:
       x-stability: experimental
       description: |
-        Stops deliveries to all workers for this many milliseconds, before the request's acknowledgements apply. It affects the topics
+        Stops deliveries to all workers for this many milliseconds, or up to 100 more, before the request's acknowledgements apply. It affects the topics
         that the caller may consume, and does not shorten an earlier hold. Setting `paused` to `false` ends it. Requires feature level 2.
       type: integer
       format: int64
