@@ -3,22 +3,17 @@ package io.ottla.service.webhook;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.platform.json.JsonScanner;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.ObjectReadContext;
-import tools.jackson.core.json.JsonFactory;
 
 /** Chooses the {@code Content-Type} of a webhook request. Stateless. */
 public final class ContentTypes {
   private static final String BINARY = "application/octet-stream";
-  private static final JsonFactory JSON =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
 
   /**
    * A media type (RFC 6838, section 4.2) with optional parameters. It has no line breaks, so a
@@ -58,24 +53,16 @@ public final class ContentTypes {
   }
 
   private static String detect(byte[] body) {
+    if (JsonScanner.scan(body, 0, body.length) != JsonScanner.ScanResult.NOT_JSON) {
+      return "application/json";
+    }
     try {
       String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(body)).toString();
-      if (isJson(text)) {
-        return "application/json";
-      }
       return text.isEmpty() || CONTROL_CHARACTER.matcher(text).find()
           ? BINARY
           : "text/plain; charset=utf-8";
     } catch (CharacterCodingException e) {
       return BINARY;
-    }
-  }
-
-  private static boolean isJson(String text) {
-    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), text)) {
-      return parser.nextToken() != null && parser.skipChildren().nextToken() == null;
-    } catch (JacksonException e) {
-      return false;
     }
   }
 }
