@@ -25,6 +25,10 @@ final class RequestWindow {
   private static final int MAX_HELD_BYTES = 256 * 1024;
 
   private static final int MAX_BYTES_FACTOR = 16;
+
+  /** Large bodies would fill that bound with the running requests, and leave none to take ahead. */
+  private static final int AHEAD_BYTES_FACTOR = 4;
+
   private static final long AHEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private int held;
@@ -45,6 +49,11 @@ final class RequestWindow {
 
   static int maxHeldBytes(QueueSettings settings) {
     return MAX_HELD_BYTES * Math.clamp(slots(settings, false) / DEFAULT_SLOTS, 1, MAX_BYTES_FACTOR);
+  }
+
+  /** Like {@link #maxHeldBytes}, while the sender takes ahead, which needs spare memory. */
+  static int maxBytesWithAhead(QueueSettings settings) {
+    return Math.min(AHEAD_BYTES_FACTOR * maxHeldBytes(settings), MAX_BYTES_FACTOR * MAX_HELD_BYTES);
   }
 
   void onTaken(int bodyBytes) {
@@ -79,7 +88,8 @@ final class RequestWindow {
       return 0;
     }
     int slots = slots(settings, false);
-    int maxHeld = Math.min(Lease.MAX_EVENTS, maxHeldBytes(settings) / Math.max(1, lastBodyBytes));
+    int maxHeld =
+        Math.min(Lease.MAX_EVENTS, maxBytesWithAhead(settings) / Math.max(1, lastBodyBytes));
     return Math.clamp(slots * AHEAD_NANOS / requestNanos, 0, Math.max(0, maxHeld - slots));
   }
 
@@ -87,6 +97,6 @@ final class RequestWindow {
   int wantedAhead(QueueSettings settings, boolean isBreakerOpen) {
     int max = maxAhead(settings, isBreakerOpen);
     int waiting = Math.max(0, held - slots(settings, isBreakerOpen));
-    return 2 * waiting <= max && heldBytes < maxHeldBytes(settings) ? max - waiting : 0;
+    return 2 * waiting <= max && heldBytes < maxBytesWithAhead(settings) ? max - waiting : 0;
   }
 }

@@ -453,9 +453,11 @@ final class WebhookSender {
     takeCount++;
     // An event that has failed before may fail again, which would say nothing about the endpoint.
     boolean prefersUntried = breaker.isOpen() || takeCount % RETRIES_FIRST_ONE_IN != 0;
-    var limits =
-        new ReadLimits(
-            maxEvents, RequestWindow.maxHeldBytes(queue.settings()), Duration.ZERO, memory);
+    int maxBytes =
+        maxEvents > freeSlots(queue)
+            ? RequestWindow.maxBytesWithAhead(queue.settings())
+            : RequestWindow.maxHeldBytes(queue.settings());
+    var limits = new ReadLimits(maxEvents, maxBytes, Duration.ZERO, memory);
     long lease = (Lease.randomId() & ~WORKER_TAG_MASK) | leaseTag;
     return new TakeRequest(lease, mode, Map.of(), limits, _ -> {}, prefersUntried, false, false);
   }

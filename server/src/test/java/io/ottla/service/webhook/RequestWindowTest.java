@@ -58,11 +58,13 @@ class RequestWindowTest {
     respondAfter(1);
     window.onTaken(20_000);
     assertThat(window.freeSlots(DEFAULTS, false) + window.wantedAhead(DEFAULTS, false))
-        .isEqualTo(12);
+        .isEqualTo(51);
 
     window.onTaken(300_000);
+    assertThat(window.freeSlots(DEFAULTS, false)).isZero();
+    window.onTaken(800_000);
     assertThat(window.freeSlots(DEFAULTS, false) + window.wantedAhead(DEFAULTS, false)).isZero();
-    assertThat(window.freeSlots(limitedTo(128), false)).isEqualTo(126);
+    assertThat(window.freeSlots(limitedTo(128), false)).isEqualTo(125);
   }
 
   private void respondAfter(int requestMs) {
