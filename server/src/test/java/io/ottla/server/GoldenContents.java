@@ -1,9 +1,11 @@
 package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.driver.Api;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
@@ -13,6 +15,10 @@ import tools.jackson.databind.JsonNode;
  * Stateless.
  */
 final class GoldenContents {
+  private static final String LIMITS =
+      "'rate_limit':{'jobs':100,'per_ms':1000},'max_in_flight':5,'priorities':{'urgent':1},"
+          + "'fair':true,'max_per_key':1,'lease_ms':3600000";
+
   private GoldenContents() {}
 
   static void create(Api api) throws Exception {
@@ -60,6 +66,33 @@ final class GoldenContents {
                 + " *','time_zone':'Europe/Berlin','topic':'orders','value':{'n':5}}")
         .expect(201);
     api.patch("/schedule/nightly", parse("{'paused':true}")).expect(200);
+  }
+
+  /** Adds what needs feature level 2: limits, priorities, fair turns and a hold that has ended. */
+  static void createOfLevelTwo(Api api) throws Exception {
+    for (String topic : List.of("bulk", "urgent")) {
+      post(api, "/topic", "{'name':'%s','partitions':1,'retention_ms':-1}".formatted(topic))
+          .expect(201);
+    }
+    post(api, "/queue", "{'name':'limited','topics':['bulk','urgent']," + LIMITS + "}").expect(201);
+    post(api, "/queue/limited/ack", "{'hold_ms':1}").expect(200);
+    String flood = "{'key':'big','value':'bulk'},".repeat(2000);
+    post(api, "/events?topic=bulk", "[" + flood + "{'key':'small','value':'small'}]").expect(201);
+    post(api, "/events?topic=urgent", "{'value':'urgent'}").expect(201);
+  }
+
+  /** Changes the contents, so it can be called only once. */
+  static void verifyOfLevelTwo(Api api) throws Exception {
+    assertHas(api.get("/queue/limited"), "{" + LIMITS + "}");
+    await().untilAsserted(() -> assertHas(api.get("/queue/limited"), "{'unscanned':0}"));
+
+    List<String> values = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      JsonNode taken = post(api, "/queue/limited/take", "{'wait_ms':50000}").expect(200);
+      values.addAll(taken.findValuesAsString("value"));
+    }
+    assertThat(values).containsExactlyInAnyOrder("urgent", "bulk", "small");
+    assertHas(api.get("/queue/limited"), "{'in_flight':3,'blocked':1999}");
   }
 
   /** Changes the contents, so it can be called only once. */

@@ -48,7 +48,7 @@ class GoldenDataTest {
         var api =
             new Api(URI.create("http://ops:" + token + "@" + server.api().url().getAuthority()))) {
       assertThat(server.api().get("/topic/orders").status()).isEqualTo(401);
-      GoldenContents.verify(api);
+      verifyContents(zip, api);
     }
   }
 
@@ -70,7 +70,7 @@ class GoldenDataTest {
                               .filter(leader -> leader.queues().legacyKeys().isEmpty())
                               .isPresent()));
 
-      GoldenContents.verify(server.api());
+      verifyContents(zip, server.api());
     }
   }
 
@@ -113,7 +113,14 @@ class GoldenDataTest {
     try (var server = start("--backup-interval=1s")) {
       server.restore("{'take_over':true}").expect(201);
 
-      GoldenContents.verify(server.api());
+      verifyContents(zip, server.api());
+    }
+  }
+
+  private static void verifyContents(Path zip, Api api) throws Exception {
+    GoldenContents.verify(api);
+    if (!zip.getFileName().toString().startsWith("1.")) {
+      GoldenContents.verifyOfLevelTwo(api);
     }
   }
 

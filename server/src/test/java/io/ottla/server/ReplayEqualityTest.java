@@ -79,6 +79,7 @@ class ReplayEqualityTest {
     offloadSegment();
     useFeatures("second");
     GoldenContents.create(server.api());
+    GoldenContents.createOfLevelTwo(server.api());
     post("/events", "{'topic':'first','value':{'n':1}}");
     server.api().delete("/topic/first-table").expect(204);
     awaitIdle();
