@@ -343,7 +343,7 @@ class PackageDependenciesTest {
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
     "software.amazon.awssdk, storage.bucket",
-    "tools.jackson.core, platform.json security state cluster service.webhook"
+    "tools.jackson.core, platform.json security state cluster"
         + " platform.yaml content http client cli",
     "tools.jackson.databind, platform.json security replication.rpc state cluster"
         + " content.schema service.admin.backup http driver testkit demo benchmarks torture",
