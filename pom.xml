@@ -443,6 +443,8 @@
                   <ignoreNonCompile>true</ignoreNonCompile>
                   <ignoredUnusedDeclaredDependencies>
                     <ignoredUnusedDeclaredDependency>org.junit.jupiter:junit-jupiter</ignoredUnusedDeclaredDependency>
+                    <!-- The testkit configures it at the start of every test run. -->
+                    <ignoredUnusedDeclaredDependency>org.awaitility:awaitility</ignoredUnusedDeclaredDependency>
                   </ignoredUnusedDeclaredDependencies>
                   <ignoredUsedUndeclaredDependencies>
                     <ignoredUsedUndeclaredDependency>org.junit.jupiter:*</ignoredUsedUndeclaredDependency>
