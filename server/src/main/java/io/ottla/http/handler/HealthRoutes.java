@@ -4,10 +4,12 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.service.admin.Readiness;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +18,8 @@ import java.util.function.Supplier;
 /** Liveness and readiness probes. Thread-safe. */
 public final class HealthRoutes {
   private static final String SCOPE = "scope";
+  private static final String WITHHELD =
+      "send a valid token for the details, or see the server's log";
 
   private final Supplier<List<String>> notReadyReasons;
   private final Supplier<List<String>> nodeNotReadyReasons;
@@ -33,7 +37,9 @@ public final class HealthRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "/health/live", this::live).allowAnonymous().onAnyNode(),
-        Route.of("GET", "/health/ready", this::ready).allowAnonymous().onAnyNode());
+        Route.of("GET", "/health/ready", this::ready)
+            .requires(new Permission.OptionalCredentials())
+            .onAnyNodeEvenIfIsolated());
   }
 
   /** {@code GET /health/live}: returns 200 as long as the process responds. */
@@ -63,16 +69,28 @@ public final class HealthRoutes {
               scope.isPresent()
                   ? "This node is not ready: see reasons."
                   : "The server is not ready: see reasons.")
-          .with(new ErrorDetail.Reasons(reasons))
+          .with(new ErrorDetail.Reasons(visibleTo(request, reasons)))
           .exception();
     }
-    return Reply.json(200, readyJson());
+    return Reply.json(200, readyJson(visibleTo(request, warnings.get())));
   }
 
-  private JsonBuffer readyJson() {
+  /**
+   * Withholds the texts from a sender without permissions, because they name clusters, addresses
+   * and directories. The one that explains why no token can be verified stays.
+   */
+  private static List<String> visibleTo(Request request, List<String> texts) {
+    return request.permissions().isEmpty()
+        ? texts.stream()
+            .map(text -> text.equals(Readiness.NO_PROVIDER_KEYS) ? text : WITHHELD)
+            .distinct()
+            .toList()
+        : texts;
+  }
+
+  private static JsonBuffer readyJson(List<String> currentWarnings) {
     JsonBuffer out = new JsonBuffer(32).raw("{\"status\":\"ready\"");
     String prefix = ",\"warnings\":[";
-    List<String> currentWarnings = warnings.get();
     for (String warning : currentWarnings) {
       out.raw(prefix).string(warning);
       prefix = ",";

@@ -22,9 +22,7 @@ final class ChargedHandlers {
   private static Reply handle(RequestHandler handler, Request request, Permission required)
       throws InterruptedException {
     Claimant claimant =
-        required instanceof Permission.None
-            ? Claimant.UNAUTHENTICATED
-            : request.permissions().claimant();
+        required.allowsAnonymous() ? Claimant.UNAUTHENTICATED : request.permissions().claimant();
     return claimant.call(() -> handler.handle(request));
   }
 }

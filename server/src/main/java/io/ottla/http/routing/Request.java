@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * @param body contains the body in {@code [0, bodyLengthBytes)}; empty for streaming handlers
  * @param memory the request's memory reservations, excluding the body
  * @param principal the authenticated sender; {@link Principal#ANONYMOUS} if the server or route
- *     requires no credentials
+ *     ignores credentials
  * @param client detects a client disconnect; must not be used by streaming handlers
  * @param streamLimit must be called before responding with an event stream
  * @param address supplies the client's IP address

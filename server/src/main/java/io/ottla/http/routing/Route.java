@@ -138,7 +138,7 @@ public record Route(
 
   /** Returns whether the route requires no authentication. */
   public boolean isAnonymous() {
-    return permission.orElse(null) instanceof Permission.None;
+    return permission.filter(Permission::allowsAnonymous).isPresent();
   }
 
   /** Returns a copy with other handlers, which {@link #requires} does not charge again. */
@@ -244,6 +244,12 @@ public record Route(
     /** Requires no authentication. */
     record None() implements Permission {}
 
+    /**
+     * Requires no authentication, but tells the handler who sent valid credentials. Any other
+     * sender has no permissions.
+     */
+    record OptionalCredentials() implements Permission {}
+
     /** Requires valid credentials, but no particular permission. */
     record Authenticated() implements Permission {}
 
@@ -261,10 +267,15 @@ public record Route(
     /** Like {@link AllResources}, for a response that also covers all groups and queues. */
     record AllGroups(Action action) implements Permission {}
 
+    /** Returns whether a request without credentials is served. */
+    default boolean allowsAnonymous() {
+      return this instanceof None || this instanceof OptionalCredentials;
+    }
+
     /** Returns a description for error messages. */
     default String text() {
       return switch (this) {
-        case None _ -> "nothing";
+        case None _, OptionalCredentials _ -> "nothing";
         case Authenticated _ -> "valid credentials";
         case Any _ -> "any role or grant";
         case AnyResource(Action action) -> describe(action);
@@ -286,7 +297,7 @@ public record Route(
     /** Returns whether the given permissions satisfy this requirement. */
     default boolean isGrantedBy(Permissions permissions) {
       return switch (this) {
-        case None _, Authenticated _ -> true;
+        case None _, OptionalCredentials _, Authenticated _ -> true;
         case Any _ -> !permissions.isEmpty();
         case AnyResource(Action action) -> permissions.allows(action);
         case AllResources(Action action) -> permissions.allowsEverywhere(action);

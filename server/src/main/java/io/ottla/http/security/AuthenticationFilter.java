@@ -124,6 +124,19 @@ public final class AuthenticationFilter implements AutoCloseable {
   }
 
   /**
+   * Like {@link #authenticate}, but returns {@link Principal#UNVERIFIED} instead of rejecting the
+   * request. Wrong credentials are delayed all the same, so that they cannot be guessed here.
+   */
+  public Principal authenticateIfPossible(
+      Route route, RequestHeaders headers, MonitoredClient client) throws InterruptedException {
+    try {
+      return authenticate(route, headers, Optional.empty(), client);
+    } catch (ServiceException _) {
+      return Principal.UNVERIFIED;
+    }
+  }
+
+  /**
    * Returns the principal of a request that has yet to be authenticated, here or on another node,
    * if this node knows it. This only decides who is charged for the request. It grants nothing, and
    * uses no quota.

@@ -597,6 +597,10 @@ final class Dispatcher {
       exchange.setOwner(Principal.ANONYMOUS);
       return;
     }
+    if (required instanceof Permission.OptionalCredentials) {
+      exchange.principal = authFilter.authenticateIfPossible(route, headers, exchange.client);
+      return;
+    }
     Principal principal = authFilter.authenticate(route, headers, urlToken, exchange.client);
     exchange.setOwner(principal);
     if (!required.isGrantedBy(principal.permissions())) {

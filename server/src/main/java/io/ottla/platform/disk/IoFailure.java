@@ -1,12 +1,14 @@
 package io.ottla.platform.disk;
 
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.Objects;
 
-/** Formats the failures of commands for users. Stateless. */
+/** Formats I/O failures for users. Stateless. */
 public final class IoFailure {
   private IoFailure() {}
 
@@ -18,6 +20,13 @@ public final class IoFailure {
           e.getFile() + ": " + defaultReason(e);
       default -> failure.getMessage();
     };
+  }
+
+  /** Returns the reason without the names of files, for clients that do not operate the server. */
+  public static String reasonWithoutPaths(IOException failure) {
+    return failure instanceof FileSystemException e
+        ? Objects.requireNonNullElseGet(e.getReason(), () -> defaultReason(e))
+        : Objects.requireNonNullElse(failure.getMessage(), failure.getClass().getSimpleName());
   }
 
   private static String defaultReason(FileSystemException failure) {

@@ -26,6 +26,10 @@ public record Principal(
   public static final Principal ANONYMOUS =
       new Principal("anybody", Permissions.ALL, RateLimits.NONE, "", Authentication.NONE);
 
+  /** A client without valid credentials, on a route that serves it anyway. It may do nothing. */
+  public static final Principal UNVERIFIED =
+      new Principal("nobody", Permissions.NONE, RateLimits.NONE, "", Authentication.NONE);
+
   /**
    * Assigns permissions without an {@link Owner} to that of the name, which also becomes their
    * {@code sub} claim unless they have claims. Replaces control characters in the name, because

@@ -30,6 +30,10 @@ import java.util.stream.Stream;
  * SafeMode} is not ready, but its replicas can be in sync.
  */
 public final class Readiness {
+  /** The warning for a server that cannot verify the tokens of its identity provider. */
+  public static final String NO_PROVIDER_KEYS =
+      "the keys of an identity provider cannot be loaded: see the log";
+
   private static final String STOPPING = "the server is stopping";
   private static final String REMOVED = "this node was removed from the deployment: stop it";
   private static final String NO_CONTROLLER =
@@ -118,7 +122,7 @@ public final class Readiness {
     deployment.nodes().ifPresent(nodes -> warnings.addAll(warnings(nodes)));
     warnings.addAll(warningsOfThisProcess());
     if (!authenticationOutages().isEmpty()) {
-      warnings.add("the keys of an identity provider cannot be loaded: see the log");
+      warnings.add(NO_PROVIDER_KEYS);
     }
     return warnings;
   }

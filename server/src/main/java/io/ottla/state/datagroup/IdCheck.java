@@ -1,5 +1,6 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.disk.IoFailure;
 import io.ottla.state.datagroup.CommandResult.IdsChecked;
 import io.ottla.state.datagroup.CommandResult.NotAppended;
 import io.ottla.state.datagroup.DataCommand.Append;
@@ -69,7 +70,7 @@ final class IdCheck {
       var failure =
           new NotAppended(
               CommandResult.Reason.IDS_NOT_CHECKED,
-              "the ids cannot be looked up: " + e.getMessage());
+              "the ids cannot be looked up: " + IoFailure.reasonWithoutPaths(e));
       candidates.forEach(candidate -> replace(candidate, failure));
       return;
     }

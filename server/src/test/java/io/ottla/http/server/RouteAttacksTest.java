@@ -67,7 +67,7 @@ class RouteAttacksTest {
   }
 
   private static int weakestRank(Permission required) {
-    return required instanceof Permission.None
+    return required.allowsAnonymous()
         ? -1
         : rankOf(
             RANKS.stream()

@@ -19,4 +19,13 @@ class IoFailureTest {
         .isEqualTo("/d: Read-only file system");
     assertThat(IoFailure.reason(new IOException("in use"))).isEqualTo("in use");
   }
+
+  @Test
+  void reasonForClientsNamesNoFile() {
+    assertThat(IoFailure.reasonWithoutPaths(new AccessDeniedException("/d")))
+        .isEqualTo("permission denied");
+    assertThat(IoFailure.reasonWithoutPaths(new FileSystemException("/d", "/e", "I/O error")))
+        .isEqualTo("I/O error");
+    assertThat(IoFailure.reasonWithoutPaths(new IOException())).isEqualTo("IOException");
+  }
 }

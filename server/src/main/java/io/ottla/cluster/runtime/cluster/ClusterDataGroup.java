@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.broker.BrokerFailure;
 import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.serving.append.Accumulator;
 import io.ottla.cluster.serving.dispatch.JobDispatcher;
+import io.ottla.platform.disk.IoFailure;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
@@ -149,7 +150,8 @@ public abstract class ClusterDataGroup implements DataGroup {
     } catch (BucketUnavailableException e) {
       throw TieredTopics.toError(e).exception();
     } catch (IOException e) {
-      throw new ServiceException(ErrorCode.NOT_READY, "the leader failed to read: " + e);
+      throw new ServiceException(
+          ErrorCode.NOT_READY, "the leader failed to read: " + IoFailure.reasonWithoutPaths(e));
     }
   }
 

@@ -6078,6 +6078,9 @@ paths:
       tags: [Operating]
       x-stability: stable
       summary: Check readiness
+      description: |
+        Needs no credentials. If the server has authentication, a request without valid ones gets a placeholder in place of the `reasons`
+        and `warnings`.
       parameters:
         - name: scope
           in: query
