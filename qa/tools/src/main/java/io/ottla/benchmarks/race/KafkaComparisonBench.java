@@ -85,8 +85,7 @@ public final class KafkaComparisonBench implements Callable<Integer> {
       names = "--update-docs",
       description =
           "Replace a table of docs/performance.md. Requires the standard scenarios of the default"
-              + " entrants, --scenario queues --entrant ottla,rabbitmq,postgres,nats,"
-              + " --scenario idle-workers --entrant ottla,rabbitmq,ottla-small, or"
+              + " entrants, --scenario queues --entrant ottla,rabbitmq,postgres,nats, or"
               + " --scenario reading,many-partitions --entrant ottla,kafka.")
   private boolean updateDocs;
 

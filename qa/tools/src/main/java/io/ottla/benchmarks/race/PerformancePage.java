@@ -1,6 +1,5 @@
 package io.ottla.benchmarks.race;
 
-import static io.ottla.benchmarks.race.Metric.AGE;
 import static io.ottla.benchmarks.race.Metric.CPU;
 import static io.ottla.benchmarks.race.Metric.CPU_PER_RECORD;
 import static io.ottla.benchmarks.race.Metric.DEVICE_PER_RECORD;
@@ -8,7 +7,6 @@ import static io.ottla.benchmarks.race.Metric.MEMORY;
 import static io.ottla.benchmarks.race.Metric.P50;
 import static io.ottla.benchmarks.race.Metric.P99;
 import static io.ottla.benchmarks.race.Metric.RATE;
-import static io.ottla.benchmarks.race.Metric.SWITCHES;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,15 +45,10 @@ final class PerformancePage {
               Scenarios.FULL_SPEED,
               "Full speed",
               List.of(RATE, CPU_PER_RECORD, MEMORY, DEVICE_PER_RECORD)),
+          new Section(Scenarios.MEDIUM_RATE, "2,000 records/s", List.of(P50, P99, CPU)),
           new Section(
-              Scenarios.MEDIUM_RATE,
-              "2,000 records/s",
-              List.of(P50, P99, CPU, SWITCHES, DEVICE_PER_RECORD)),
-          new Section(
-              Scenarios.LOW_RATE,
-              "100 records/s",
-              List.of(P50, P99, CPU, SWITCHES, DEVICE_PER_RECORD)),
-          new Section(Scenarios.IDLE, "Idle", List.of(CPU, SWITCHES, MEMORY)),
+              Scenarios.LOW_RATE, "100 records/s", List.of(P50, P99, CPU, DEVICE_PER_RECORD)),
+          new Section(Scenarios.IDLE, "Idle", List.of(CPU, MEMORY)),
           new Section(
               Scenarios.FIRST_MINUTE, "First minute, 2,000 records/s", List.of(P99, CPU, MEMORY)),
           new Section(Scenarios.DELAYED_FULL_SPEED, "1 ms of delay, full speed", List.of(RATE)),
@@ -65,18 +58,13 @@ final class PerformancePage {
 
   private static final List<Section> QUEUE_SECTIONS =
       List.of(
-          new Section(Scenarios.JOBS, "Jobs, 16 workers", List.of(RATE, CPU_PER_RECORD, MEMORY)),
+          new Section(
+              Scenarios.PREFETCHED_JOBS, "16 workers with prefetch", List.of(RATE, CPU_PER_RECORD)),
+          new Section(Scenarios.JOBS, "16 workers", List.of(RATE, CPU_PER_RECORD, MEMORY)),
           new Section(Scenarios.FIRST_MINUTE_JOBS, "The same, after one minute", List.of(RATE)),
-          new Section(
-              Scenarios.PREFETCHED_JOBS,
-              "Jobs, 16 workers with prefetch",
-              List.of(RATE, CPU_PER_RECORD)),
-          new Section(Scenarios.MANY_WORKERS, "Jobs, 256 workers", List.of(RATE, CPU_PER_RECORD)),
-          new Section(
-              Scenarios.FULL_SPEED, "Publishing at full speed", List.of(RATE, CPU_PER_RECORD)),
-          new Section(Scenarios.CLIENT_FULL_SPEED, "The same, over HTTP", List.of(RATE)),
-          new Section(Scenarios.LOW_RATE, "Publishing 100 records/s", List.of(P50, P99, CPU)),
-          new Section(Scenarios.CLIENT_LOW_RATE, "The same, over HTTP", List.of(P50, CPU)),
+          new Section(Scenarios.MANY_WORKERS, "256 workers", List.of(RATE, CPU_PER_RECORD)),
+          new Section(Scenarios.JOB_DELAY, "16 idle workers", List.of(P50, P99, CPU)),
+          new Section(Scenarios.JOB_DELAY_2000, "2,000 idle workers", List.of(P50, P99, CPU)),
           new Section(Scenarios.FIRST_WRITE, "Empty directories", List.of(Metric.FIRST_WRITE)));
 
   private static final Table KAFKA =
@@ -92,22 +80,6 @@ final class PerformancePage {
           List.of(Entrant.OTTLA, Entrant.RABBITMQ, Entrant.POSTGRES, Entrant.NATS),
           QUEUE_SECTIONS,
           "internals/queue-race-results.tsv");
-
-  private static final Table IDLE_WORKERS =
-      new Table(
-          "idle-workers",
-          List.of(Entrant.OTTLA, Entrant.OTTLA_SMALL, Entrant.RABBITMQ),
-          List.of(
-              new Section(
-                  Scenarios.JOB_DELAY, "16 idle workers", List.of(P50, P99, CPU, MEMORY, AGE)),
-              new Section(Scenarios.JOB_DELAY_256, "256 idle workers", List.of(P50, P99, CPU, AGE)),
-              new Section(
-                  Scenarios.JOB_DELAY_2000, "2,000 idle workers", List.of(P50, P99, CPU, AGE)),
-              new Section(Scenarios.JOBS, "16 busy workers", List.of(RATE, MEMORY, AGE)),
-              new Section(
-                  Scenarios.FIRST_MINUTE_JOBS, "The same, after one minute", List.of(RATE, AGE)),
-              new Section(Scenarios.FIRST_WRITE, "Empty directories", List.of(Metric.FIRST_WRITE))),
-          "internals/idle-race-results.tsv");
 
   private static final Table READING =
       new Table(
@@ -145,7 +117,7 @@ final class PerformancePage {
     List<Entrant> entrants =
         results.samples().stream().map(Results.Sample::entrant).distinct().toList();
     Table table =
-        Stream.of(KAFKA, QUEUES, IDLE_WORKERS, READING)
+        Stream.of(KAFKA, QUEUES, READING)
             .filter(candidate -> candidate.columns.containsAll(entrants))
             .filter(candidate -> candidate.showsAnyOf(results))
             .findFirst()
@@ -219,6 +191,6 @@ final class PerformancePage {
     String value = Report.format(results.mean(scenario, entrant, metric));
     double ratio = results.ratio(scenario, entrant, metric);
     boolean ottlaLoses = !entrant.isOttla() && (metric.isHigherBetter() ? ratio < 1 : ratio > 1);
-    return ottlaLoses && metric != AGE ? "**" + value + "**" : value;
+    return ottlaLoses ? "**" + value + "**" : value;
   }
 }

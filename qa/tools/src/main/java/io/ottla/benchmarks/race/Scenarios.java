@@ -26,12 +26,9 @@ final class Scenarios implements Iterable<String> {
   static final String PREFETCHED_JOBS = "jobs-16-prefetch";
   static final String MANY_WORKERS = "jobs-256";
   static final String JOB_DELAY = "job-delay";
-  static final String JOB_DELAY_256 = "job-delay-256";
   static final String JOB_DELAY_2000 = "job-delay-2000";
   static final String FIRST_WRITE = "first-write";
   static final String FIRST_MINUTE_JOBS = "first-minute-jobs";
-  static final String CLIENT_FULL_SPEED = "ottla-client";
-  static final String CLIENT_LOW_RATE = "ottla-client-100";
   static final String CATCH_UP = "catch-up";
   static final String TAIL_1 = "tail-1";
   static final String TAIL_16 = "tail-16";
@@ -75,9 +72,9 @@ final class Scenarios implements Iterable<String> {
     scenarios.put("rate-20000", new ProducerScenario(ProducerLoad.atRate(20_000), 3));
     scenarios.put(
         "transactions", new ProducerScenario(fullSpeed.load().with(Client.KAFKA_TRANSACTIONAL), 3));
-    scenarios.put(CLIENT_FULL_SPEED, new ProducerScenario(fullSpeed.load().with(Client.OTTLA), 3));
+    scenarios.put("ottla-client", new ProducerScenario(fullSpeed.load().with(Client.OTTLA), 3));
     scenarios.put(
-        CLIENT_LOW_RATE, new ProducerScenario(ProducerLoad.atRate(100).with(Client.OTTLA), 3));
+        "ottla-client-100", new ProducerScenario(ProducerLoad.atRate(100).with(Client.OTTLA), 3));
     scenarios.put("end-to-end", new EndToEndScenario());
     scenarios.put("share", new ShareGroupScenario());
     addReadingScenarios();
@@ -85,9 +82,6 @@ final class Scenarios implements Iterable<String> {
     addWaitingScenarios();
     scenarios.put(MANY_PARTITIONS, new ManyPartitionsScenario());
     scenarios.put(FIRST_WRITE, new FirstWriteScenario());
-    sets.put(
-        "idle-workers",
-        List.of(FIRST_WRITE, FIRST_MINUTE_JOBS, JOBS, JOB_DELAY, JOB_DELAY_256, JOB_DELAY_2000));
     sets.put(
         "queues",
         List.of(
@@ -97,10 +91,7 @@ final class Scenarios implements Iterable<String> {
             PREFETCHED_JOBS,
             MANY_WORKERS,
             JOB_DELAY,
-            FULL_SPEED,
-            LOW_RATE,
-            CLIENT_FULL_SPEED,
-            CLIENT_LOW_RATE));
+            JOB_DELAY_2000));
   }
 
   private void addReadingScenarios() {
@@ -116,7 +107,7 @@ final class Scenarios implements Iterable<String> {
     scenarios.put(PREFETCHED_JOBS, new JobScenario(16, Kind.PREFETCH));
     scenarios.put(MANY_WORKERS, new JobScenario(256, Kind.WARM));
     scenarios.put(JOB_DELAY, new JobDelayScenario(Receiver.WORKER, 16, Sender.LIBRARY));
-    scenarios.put(JOB_DELAY_256, new JobDelayScenario(Receiver.LIBRARY, 256, Sender.LIBRARY));
+    scenarios.put("job-delay-256", new JobDelayScenario(Receiver.LIBRARY, 256, Sender.LIBRARY));
     scenarios.put(JOB_DELAY_2000, new JobDelayScenario(Receiver.LIBRARY, 2_000, Sender.LIBRARY));
     sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, PREFETCHED_JOBS, MANY_WORKERS, JOB_DELAY));
   }

@@ -20,8 +20,6 @@ class ReportTest {
           + PerformancePage.start("queues")
           + "old jobs\n"
           + PerformancePage.END
-          + PerformancePage.start("idle-workers")
-          + PerformancePage.END
           + PerformancePage.start("reading,many-partitions")
           + PerformancePage.END
           + PerformancePage.start("standard")
@@ -107,24 +105,11 @@ class ReportTest {
 
     assertThat(Files.readString(page))
         .doesNotContain("old jobs")
-        .contains("stale", "| Jobs, 16 workers | records/s | 1,000 | **2,000** | 500 | 300 |");
+        .contains(
+            "stale",
+            "| 16 workers | records/s | 1,000 | **2,000** | 500 | 300 |",
+            "| 2,000 idle workers | median latency, ms | 1,000 | 2,000 | – | – |");
     assertThat(docs.resolve("internals/queue-race-results.tsv")).hasSameTextualContentAs(file);
-  }
-
-  @Test
-  void tableOfIdleWorkersHasTheSmallProfileAndTheAgeOfEachFigure() throws IOException {
-    saveRound("idle-workers", Entrant.OTTLA, 300);
-    saveRound("idle-workers", Entrant.RABBITMQ, 200);
-    saveRound("idle-workers", Entrant.OTTLA_SMALL, 400);
-
-    PerformancePage.update(docs, file);
-
-    assertThat(Files.readString(page))
-        .contains("old jobs", "stale")
-        .containsSubsequence(
-            "| 256 idle workers | median latency, ms | 300 | 400 | **200** |",
-            "|  | age of the servers, s | 300 | 400 | 200 |",
-            "| 2,000 idle workers | median latency, ms | 300 | – | **200** |");
   }
 
   @Test
