@@ -126,6 +126,24 @@ class FilterChangesTest {
   }
 
   @Test
+  void unsetVariableCannotMakeAWebhookSendEveryEvent() {
+    String webhook = "{'name':'$','topics':['$']," + url("/a") + ",'filter':'%s'}";
+    String manifest =
+        "{'yaml':'webhooks: [{name: $, topics: [$], url: http://127.0.0.1:1, filter: \\'\\'}]'}";
+    queue.send("POST", "/webhook", webhook.formatted("")).invalid("filter");
+    assertThat(queue.send("POST", "/manifest", manifest).problem(400, "invalid_request").toString())
+        .contains("filter must not be empty");
+
+    queue.send("POST", "/webhook", webhook.formatted("value == 42")).ok(201);
+
+    assertThat(rejection("/webhook/$", "{'filter':''}")).contains("would send every event");
+    assertThat(rejection("/webhook/$", "{'filter':null}")).contains("would send every event");
+    queue.send("POST", "/manifest", manifest).problem(409, "data_loss_not_allowed");
+    JsonNode changed = queue.send("PATCH", "/webhook/$", "{'filter':'','force':true}").ok(200);
+    assertThat(changed.get("previous_filter").asString()).isEqualTo("value == 42");
+  }
+
+  @Test
   void backlogThatIsTooLongToCheckNeedsForceOrAConfirmationOfItsSize() {
     createQueue("");
     for (int batch = 0; batch < 51; batch++) {

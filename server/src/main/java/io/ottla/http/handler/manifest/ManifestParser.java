@@ -238,6 +238,7 @@ final class ManifestParser {
                 ? Optional.of(fields.texts("topics").stream().distinct().toList())
                 : Optional.empty(),
             QueueRoutes.parseSettingsUpdate(fields),
+            WebhookRoutes.hasEmptyFilter(fields),
             QueueRoutes.parseOwner(fields),
             WebhookRoutes.parseUpdate(fields),
             location);

@@ -188,6 +188,9 @@ public final class WebhookRoutes {
         .isPresent()) {
       throw new ServiceException(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
     }
+    if (hasEmptyFilter(fields)) {
+      throw Webhooks.emptyFilter();
+    }
     Webhook webhook =
         services.webhooks().validate(update, Optional.empty(), services.topics().isDev());
     ServedQueue queue =
@@ -196,6 +199,11 @@ public final class WebhookRoutes {
     Map<UUID, Webhook> endpoints = Map.of(queue.queue().id(), webhook);
     return Reply.json(
         201, QueueRoutes.describeSaved(queue, ready -> toJson(request, ready, endpoints, true)));
+  }
+
+  /** Returns whether the filter is the empty string, which {@link Webhooks#emptyFilter} rejects. */
+  public static boolean hasEmptyFilter(Fields fields) {
+    return !fields.isNull("filter") && fields.text("filter").equals(Optional.of(""));
   }
 
   record WebhookListJson(

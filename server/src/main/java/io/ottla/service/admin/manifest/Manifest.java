@@ -65,6 +65,7 @@ public record Manifest(
       boolean isWebhook,
       Optional<List<String>> topics,
       UnaryOperator<QueueSettings> settings,
+      boolean hasEmptyFilter,
       Optional<Owner> owner,
       WebhookUpdate endpoint,
       Location location) {

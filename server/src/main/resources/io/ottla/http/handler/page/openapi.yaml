@@ -9225,6 +9225,8 @@ components:
         in flight, or at feature level 1 only to unscanned and redriven ones. Jobs that still match keep their deliveries, due times and
         order. A job in flight that no longer matches can finish, but is not retried.
 
+        A new webhook cannot have the empty string, and removing a webhook's filter needs `force`.
+
         If all topics are validated, a filter is rejected if it names a field that no version of their schemas has. In a JSON Schema, an
         object with `properties` must list the field, or set `additionalProperties`.
       type: [string, 'null']
