@@ -48,8 +48,8 @@ class JobsAndWebhooksIT {
       Result result = attempt("", "consume numbers --filter value.n>1" + options);
 
       assertThat(result.lines()).containsExactly("{\"n\":2}");
-      assertThat(result.exitCode()).isZero();
-      assertThat(result.err()).contains("the filter failed");
+      assertThat(result.exitCode()).isOne();
+      assertThat(result.err()).contains("the filter failed on 1 event");
     }
     assertThat(run("offset show -g large -t numbers --json")).contains("\"committed\":4");
   }

@@ -228,6 +228,9 @@ public final class ConsumeCommand extends ServerCommand {
       exitCode = group == null ? readTopic(context, printer) : readGroup(group, context, printer);
     }
     printer.finish();
+    if (!follow && exitCode == ExitCode.OK) {
+      printer.requireNoFilterErrors();
+    }
     return exitCode;
   }
 

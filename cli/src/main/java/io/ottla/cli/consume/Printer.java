@@ -1,11 +1,12 @@
 package io.ottla.cli.consume;
 
+import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.Page;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Prints events up to a maximum count. Not thread-safe. */
@@ -13,7 +14,7 @@ final class Printer {
   private final Console console;
   private final EventFormat format;
   private final Set<Integer> reportedPartitions = new HashSet<>();
-  private final AtomicBoolean reportedFilterErrors = new AtomicBoolean();
+  private final AtomicLong filterErrors = new AtomicLong();
   private long remaining;
 
   /** The terminator of the last printed event; null if it has already been written. */
@@ -54,10 +55,23 @@ final class Printer {
 
   /** Warns once that the filter could not be evaluated. Any thread may call this. */
   void reportFilterErrors(Page page) {
-    if (page.filterErrors() > 0 && !reportedFilterErrors.getAndSet(true)) {
+    if (page.filterErrors() > 0 && filterErrors.getAndAdd(page.filterErrors()) == 0) {
       console.printMessage(
           "ottla: skipping events for which the filter failed, for example because a field has"
               + " the wrong type");
+    }
+  }
+
+  /**
+   * Throws if the filter has failed on an event that may belong in the output. After the maximum
+   * count, such an event may lie beyond the last one printed.
+   */
+  void requireNoFilterErrors() {
+    long count = filterErrors.get();
+    if (count > 0 && !isDone()) {
+      throw CommandFailure.failed(
+          "the output may be incomplete, because the filter failed on %s"
+              .formatted(count + (count == 1 ? " event" : " events")));
     }
   }
 
