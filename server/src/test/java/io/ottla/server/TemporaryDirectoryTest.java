@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,6 +67,7 @@ class TemporaryDirectoryTest {
     }
   }
 
+  @Tag("merge")
   @Test
   void libdeflateLoadsFromTheFallback() throws IOException {
     Process process =

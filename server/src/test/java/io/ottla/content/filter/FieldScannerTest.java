@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the scanner with the parser. In documents, an apostrophe stands for a quote. */
@@ -38,6 +39,7 @@ class FieldScannerTest {
 
   private final Random random = new Random(1);
 
+  @Tag("merge")
   @Test
   void randomDocumentsHaveTheValuesSizesAndVerdictsOfAFullParse() {
     int documents = 20_000;

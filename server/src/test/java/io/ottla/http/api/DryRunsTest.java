@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -262,6 +263,7 @@ class DryRunsTest {
     return fields;
   }
 
+  @Tag("merge")
   @ParameterizedTest
   @MethodSource("cases")
   void dryRunChangesNothingAndPredictsTheRealRun(Case test) {

@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +73,7 @@ class WebhookBacklogTest {
     endpoint.stop(0);
   }
 
+  @Tag("merge")
   @ParameterizedTest
   @CsvSource({"null, none, 10", "3, none, 3", "null, key, 10", "null, partition, 2"})
   void sendsEachEventOnceWithinItsLimits(String maxInFlight, String order, int slots) {

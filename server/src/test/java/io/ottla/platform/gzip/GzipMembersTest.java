@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +56,7 @@ class GzipMembersTest {
     }
   }
 
+  @Tag("merge")
   @Test
   void worksWithoutATemporaryDirectory(@TempDir Path directory) throws Exception {
     Process process =

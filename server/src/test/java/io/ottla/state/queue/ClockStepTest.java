@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -158,6 +159,7 @@ class ClockStepTest {
   }
 
   /** A worker takes after every change of the time, so each job has one right moment. */
+  @Tag("merge")
   @Test
   void eachJobIsDeliveredOnceAtItsTimeUnderRandomSteps() {
     for (int run = 0; run < TestScale.of(50, 1000); run++) {

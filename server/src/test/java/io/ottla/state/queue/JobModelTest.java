@@ -34,6 +34,7 @@ class JobModelTest {
   private static final List<AckType> ACK_TYPES =
       List.of(AckType.ACCEPT, AckType.RELEASE, AckType.POSTPONE);
 
+  @Tag("merge")
   @Test
   void invariantsHoldForRandomSteps() {
     runSeeds(24);

@@ -56,6 +56,7 @@ class NoJobLostModelTest {
           AckType.POSTPONE,
           AckType.RETURN);
 
+  @Tag("merge")
   @Test
   void everyMatchingJobEndsAsAskedAndTheCountersAddUp() {
     runSeeds(6);

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 class ScanModelTest {
   private final long firstSeed = Seeds.current();
 
+  @Tag("merge")
   @Test
   void queuesDeliverExactlyTheirMatchesInKeyOrder() {
     run(4);
