@@ -6,7 +6,7 @@
 
   <groupId>io.ottla</groupId>
   <artifactId>ottla</artifactId>
-  <version>2.0.0-rc.1</version>
+  <version>2.0.0</version>
   <packaging>pom</packaging>
   <name>Ottla</name>
   <description>A replicated, partitioned log with an HTTP API and Kafka protocol support.</description>

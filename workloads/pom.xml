@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.ottla</groupId>
     <artifactId>ottla</artifactId>
-    <version>2.0.0-rc.1</version>
+    <version>2.0.0</version>
   </parent>
 
   <artifactId>ottla-workloads</artifactId>

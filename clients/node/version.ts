@@ -1,2 +1,2 @@
 /** The version in package.json. `ReleasesTest` compares the two. */
-export const VERSION = '2.0.0-rc.1';
+export const VERSION = '2.0.0';

@@ -1,3 +1,3 @@
 """The version of this package. pyproject.toml reads it from here."""
 
-VERSION = "2.0.0rc1"
+VERSION = "2.0.0"

@@ -67,7 +67,7 @@ public final class Transport implements AutoCloseable {
   /**
    * The version in {@code User-Agent}. A test and the release script compare it with the build's.
    */
-  static final String VERSION = "2.0.0-rc.1";
+  static final String VERSION = "2.0.0";
 
   private static final int UNAUTHORIZED = 401;
   private static final int PROXY_AUTHENTICATION_REQUIRED = 407;
